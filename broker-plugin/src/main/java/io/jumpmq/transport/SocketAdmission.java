@@ -3,6 +3,7 @@ package io.jumpmq.transport;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 /**
@@ -29,10 +30,25 @@ public final class SocketAdmission extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object accepted) {
         Channel channel = (Channel) accepted;
         if (tryAdd.test(channel)) {
-            channel.closeFuture().addListener(closed -> remove.run());
-            ctx.fireChannelRead(channel);
+            admit(ctx, channel);
         } else {
             channel.unsafe().closeForcibly(); // It has no event loop yet.
+        }
+    }
+
+    private void admit(ChannelHandlerContext ctx, Channel channel) {
+        AtomicBoolean isCounted = new AtomicBoolean(true);
+        Runnable removeOnce = () -> {
+            if (isCounted.getAndSet(false)) {
+                remove.run();
+            }
+        };
+        channel.closeFuture().addListener(closed -> removeOnce.run());
+        ctx.fireChannelRead(channel);
+        // If Netty cannot set a socket's options or hand it to a loop, it closes it without completing the close
+        // future.
+        if (!channel.isOpen()) {
+            removeOnce.run();
         }
     }
 }
