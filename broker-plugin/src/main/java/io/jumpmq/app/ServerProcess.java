@@ -3,6 +3,8 @@ package io.jumpmq.app;
 import io.jumpmq.app.logging.LogSettings;
 import io.jumpmq.app.watchdog.BackgroundLog;
 import io.jumpmq.app.watchdog.Watchdog;
+import io.jumpmq.cli.common.InertWriter;
+import io.jumpmq.watch.DaemonThreads;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +25,8 @@ final class ServerProcess {
 
     /** The exit code of a node that hangs. */
     private static final int HUNG = 5;
+
+    private static final long LAST_LINE_MILLIS = 1_000;
 
     private final CompletableFuture<JumpMq> start = new CompletableFuture<>();
     private final CompletableFuture<Void> stop = new CompletableFuture<>();
@@ -62,6 +66,7 @@ final class ServerProcess {
      */
     void giveUp() {
         start.cancel(false);
+        LogSettings.finish();
         if (!stop.isDone()) {
             Runtime.getRuntime().removeShutdownHook(onSignal);
         }
@@ -69,9 +74,26 @@ final class ServerProcess {
 
     /** Ends the process at once, so that a supervisor can restart it. */
     static void haltHung(String reason) {
-        BackgroundLog.writeLast(() -> LOG.error(
-                "Exiting with code {}: {}. Confirmed messages are on disk, so start the node again", HUNG, reason));
-        halt(HUNG);
+        try {
+            BackgroundLog.writeLast(() -> LOG.error(
+                    "Exiting with code {}: {}. Confirmed messages are on disk, so start the node again", HUNG, reason));
+            LogSettings.flush();
+            printLast("jumpmq: exiting with code " + HUNG + ": " + InertWriter.escape(reason));
+        } finally {
+            Runtime.getRuntime().halt(HUNG);
+        }
+    }
+
+    /** Prints a line past the log, which may be turned off or wait for a disk. Standard error can block too. */
+    @SuppressWarnings("SystemOut")
+    private static void printLast(String line) {
+        Thread printer = DaemonThreads.named("jumpmq-exit").newThread(() -> System.err.println(line));
+        printer.start();
+        try {
+            printer.join(LAST_LINE_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Ends the process without a shutdown, once the last log lines are out. */
@@ -96,6 +118,10 @@ final class ServerProcess {
             Thread.currentThread().interrupt();
         }
         end.complete(0);
-        halt(end.join()); // Otherwise the signal would determine the exit code.
+        try {
+            LogSettings.finish();
+        } finally {
+            Runtime.getRuntime().halt(end.join()); // Otherwise the signal would determine the exit code.
+        }
     }
 }

@@ -16,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -192,6 +193,39 @@ class StuckNodeIT {
         assertThat(node.log()).contains("the shutdown cannot finish");
         ledger.awaitDisconnect();
         Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
+    }
+
+    /** A named pipe without a reader blocks its writer, as a frozen file system does. */
+    private NodeProcess startWithHangingLogFile(NodeProcess node, String console) throws Exception {
+        Path file = folder.resolve("file.log");
+        node.startWith(List.of(options("--set", "log.file=" + file, "--set", "log.console=" + console)))
+                .awaitReady();
+        Path pipe = folder.resolve("pipe");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        Files.move(pipe, file, StandardCopyOption.ATOMIC_MOVE);
+        return node;
+    }
+
+    @Test
+    void aLogFileThatHangsStopsNeitherClientsNorTheConsoleNorAShutdown() throws Exception {
+        NodeProcess node = startWithHangingLogFile(add("alone"), "true");
+
+        declare(node, "classic");
+        node.signal("TERM");
+
+        assertThat(node.awaitEnd()).isZero();
+        assertThat(node.log()).contains("The log file lacks its last lines");
+    }
+
+    @Test
+    void anExitSaysWhyAlthoughTheOnlyLogHangs() throws Exception {
+        NodeProcess node = startWithHangingLogFile(add("alone", STALLS_SOON, HANGS_SOON), "false");
+
+        trigger(node.connect(), "sleep");
+
+        assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
+        assertThat(node.log()).contains("jumpmq: exiting with code 5: this node's event loop 0 has made no progress");
     }
 
     @Test

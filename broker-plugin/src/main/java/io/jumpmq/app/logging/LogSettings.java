@@ -9,29 +9,30 @@ import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.Encoder;
-import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.RollingPolicy;
-import ch.qos.logback.core.rolling.RollingPolicyBase;
-import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
-import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
-import ch.qos.logback.core.rolling.TimeBasedRollingPolicy;
-import ch.qos.logback.core.util.FileSize;
 import io.jumpmq.config.LogOptions;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
-import java.nio.file.Files;
+import java.io.BufferedOutputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.LoggerFactory;
 
 /** Configures the log's levels, formats and destinations from the settings. */
 public record LogSettings(Settings settings) {
     private static final String NO_FILE = "false";
+    private static final String LOGGER = "jumpmq.server";
     private static final Duration FLUSH_LIMIT = Duration.ofSeconds(2);
+
+    /** Leaves time to compress a rotated file. */
+    private static final Duration FILE_LIMIT = Duration.ofSeconds(10);
 
     /**
      * Applies the settings, unless the property {@code logback.configurationFile} is set.
@@ -67,41 +68,52 @@ public record LogSettings(Settings settings) {
     List<Appender<ILoggingEvent>> appenders(LoggerContext context) {
         List<Appender<ILoggingEvent>> all = new ArrayList<>();
         if (settings.get(Options.LOG_CONSOLE)) {
-            all.add(started(console(context), Options.LOG_TO_CONSOLE, context));
+            all.add(appender(console(context), Options.LOG_TO_CONSOLE, context));
         }
-        Path file = file().orElse(null);
-        if (file != null) {
-            all.add(started(appender(file, context), Options.LOG_TO_FILE, context));
-            if (!Files.isRegularFile(file) || !Files.isWritable(file)) {
-                throw new IllegalArgumentException("cannot write the log file " + file + ": see "
-                        + Options.LOG_FILE.key() + " and " + Options.LOG_DIRECTORY.key());
-            }
-        }
+        file().ifPresent(file -> all.add(appender(queued(file, context), Options.LOG_TO_FILE, context)));
         return all;
     }
 
     @SuppressWarnings("SystemOut") // This is the log's way to it.
-    private OutputStreamAppender<ILoggingEvent> console(LoggerContext context) {
-        OutputStreamAppender<ILoggingEvent> console = new OutputStreamAppender<>();
-        console.setContext(context);
-
-        console.setOutputStream(QueuedOutput.start(
-                settings.get(Options.LOG_CONSOLE_STREAM).equals("stdout") ? System.out : System.err,
-                dropped -> context.getLogger("jumpmq.server")
+    private QueuedOutput console(LoggerContext context) {
+        OutputStream stream = settings.get(Options.LOG_CONSOLE_STREAM).equals("stdout") ? System.out : System.err;
+        OutputStream console = new BufferedOutputStream(stream) {
+            @Override
+            public void close() {} // The process's stream outlives the log.
+        };
+        return QueuedOutput.start(
+                "jumpmq-console",
+                console,
+                dropped -> context.getLogger(LOGGER)
                         .warn(
-                                "The console's reader is too slow: dropped {} log lines from the console. Set log.file to keep all lines",
-                                dropped)));
-        return console;
+                                "The console's reader is too slow: dropped {} log lines from the console. Set log.file to keep them",
+                                dropped));
     }
 
-    /** Waits up to 2 s until the console has all lines so far. Call it before the process prints something else, or ends. */
+    private QueuedOutput queued(Path file, LoggerContext context) {
+        return QueuedOutput.start(
+                "jumpmq-log-file",
+                new LogFile(file, settings, context),
+                dropped -> context.getLogger(LOGGER)
+                        .warn("The log file's disk is too slow: dropped {} log lines from the file {}", dropped, file));
+    }
+
+    /** Waits up to 2 s for each destination to have all lines so far. Call it before the process prints something else, or halts. */
     public static void flush() {
-        for (Appender<ILoggingEvent> appender : appenders()) {
-            if (appender instanceof OutputStreamAppender<ILoggingEvent> stream
-                    && stream.getOutputStream() instanceof QueuedOutput queued) {
-                queued.awaitWritten(FLUSH_LIMIT);
+        outputs().forEach(output -> output.awaitWritten(FLUSH_LIMIT));
+    }
+
+    /** As {@link #flush}, but it gives the file more time. Call it at the end of a shutdown or of a failed start. */
+    public static void finish() {
+        for (QueuedOutput output : outputs()) {
+            if (output.target() instanceof LogFile && !output.awaitWritten(FILE_LIMIT)) {
+                LoggerFactory.getLogger(LOGGER)
+                        .warn(
+                                "The log file lacks its last lines: its disk has not taken them within {} s",
+                                FILE_LIMIT.toSeconds());
             }
         }
+        flush();
     }
 
     /** The log file; empty if there is none. */
@@ -117,72 +129,6 @@ public record LogSettings(Settings settings) {
                 .resolve(name.isEmpty() ? settings.get(Options.NODE_NAME) + ".log" : name));
     }
 
-    private FileAppender<ILoggingEvent> appender(Path file, LoggerContext context) {
-        String period = period(settings.get(Options.LOG_ROTATION_DATE));
-        long size = settings.get(Options.LOG_ROTATION_SIZE);
-        int count = settings.get(Options.LOG_ROTATION_COUNT);
-        String compressed = settings.get(Options.LOG_ROTATION_COMPRESS) ? ".gz" : "";
-        if (period.isEmpty() && size == 0) {
-            FileAppender<ILoggingEvent> plain = new LogFiles.Plain();
-            plain.setFile(file.toString());
-            return plain;
-        }
-        RollingFileAppender<ILoggingEvent> rolling = new LogFiles.Rolling();
-        rolling.setFile(file.toString());
-        rolling.setContext(context);
-        if (period.isEmpty()) {
-            FixedWindowRollingPolicy older = new Older();
-            older.setMinIndex(0);
-            older.setMaxIndex(Math.max(0, count - 1));
-            SizeBasedTriggeringPolicy<ILoggingEvent> full = new SizeBasedTriggeringPolicy<>();
-            full.setContext(context);
-            full.setMaxFileSize(new FileSize(size));
-            full.start();
-            rolling.setTriggeringPolicy(full);
-            roll(rolling, older, file + ".%i" + compressed);
-        } else if (size == 0) {
-            TimeBasedRollingPolicy<ILoggingEvent> timely = new TimeBasedRollingPolicy<>();
-            timely.setMaxHistory(count);
-            roll(rolling, timely, file + "." + period + compressed);
-        } else {
-            SizeAndTimeBasedRollingPolicy<ILoggingEvent> both = new SizeAndTimeBasedRollingPolicy<>();
-            both.setMaxFileSize(new FileSize(size));
-            both.setMaxHistory(count);
-            both.setTotalSizeCap(new FileSize(size * Math.max(1, count)));
-            roll(rolling, both, file + "." + period + ".%i" + compressed);
-        }
-        return rolling;
-    }
-
-    /** A rolling policy that keeps any number of old files. Logback's own keeps at most twenty. */
-    private static final class Older extends FixedWindowRollingPolicy {
-        @Override
-        protected int getMaxWindowSize() {
-            return Integer.MAX_VALUE;
-        }
-    }
-
-    private static void roll(RollingFileAppender<ILoggingEvent> rolling, RollingPolicyBase policy, String names) {
-        policy.setContext(rolling.getContext());
-        policy.setParent(rolling);
-        policy.setFileNamePattern(names);
-        policy.start();
-        rolling.setRollingPolicy((RollingPolicy) policy);
-    }
-
-    /** The date pattern for file names that changes once per rotation period; empty without rotation by date. */
-    private static String period(String rotation) {
-        if (rotation.isEmpty()) {
-            return "";
-        }
-        return switch (rotation.charAt(1)) {
-            case 'H' -> "%d{yyyy-MM-dd-HH}";
-            case 'W' -> "%d{yyyy-'W'ww}";
-            case 'M' -> "%d{yyyy-MM}";
-            default -> "%d{yyyy-MM-dd}";
-        };
-    }
-
     private Encoder<ILoggingEvent> encoder(LogOptions options, LoggerContext context) {
         Encoder<ILoggingEvent> encoder =
                 settings.get(options.formatter()).equals("json") ? new JsonLines() : new TextLines();
@@ -191,11 +137,12 @@ public record LogSettings(Settings settings) {
         return encoder;
     }
 
-    private Appender<ILoggingEvent> started(
-            OutputStreamAppender<ILoggingEvent> appender, LogOptions options, LoggerContext context) {
+    private Appender<ILoggingEvent> appender(QueuedOutput output, LogOptions options, LoggerContext context) {
+        OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
         appender.addFilter(threshold(settings.get(options.level())));
         appender.setContext(context);
         appender.setEncoder(encoder(options, context));
+        appender.setOutputStream(output);
         appender.start();
         return appender;
     }
@@ -210,29 +157,53 @@ public record LogSettings(Settings settings) {
     }
 
     /**
-     * Rotates the log files. Files that an external tool rotates are reopened at the same path.
+     * Rotates the log file, after the lines so far. A file that an external tool rotates is reopened at the same path.
      *
-     * @throws IllegalArgumentException if there is no log file
+     * @throws IllegalArgumentException if there is no log file, or its disk does not respond in time
      */
     public static void rotate() {
-        List<FileAppender<ILoggingEvent>> files = new ArrayList<>();
-        appenders().forEach(appender -> {
-            if (appender instanceof FileAppender<ILoggingEvent> file) {
-                files.add(file);
+        List<CompletableFuture<Void>> rotations = new ArrayList<>();
+        for (QueuedOutput output : outputs()) {
+            if (output.target() instanceof LogFile file) {
+                rotations.add(CompletableFuture.runAsync(file::rotate, output::execute));
             }
-        });
-        if (files.isEmpty()) {
+        }
+        for (Appender<ILoggingEvent> appender : appenders()) {
+            if (appender instanceof FileAppender<ILoggingEvent> file) { // From the user's own Logback configuration.
+                rotations.add(CompletableFuture.runAsync(() -> LogFile.rotate(file), Runnable::run));
+            }
+        }
+        if (rotations.isEmpty()) {
             throw new IllegalArgumentException(
                     "there is no log file to rotate: " + Options.LOG_FILE.key() + " is not set");
         }
-        for (FileAppender<ILoggingEvent> file : files) {
-            if (file instanceof RollingFileAppender<ILoggingEvent> rolling) {
-                rolling.rollover();
-            } else {
-                file.stop();
-                file.start();
+        rotations.forEach(LogSettings::awaitRotation);
+    }
+
+    private static void awaitRotation(CompletableFuture<Void> rotation) {
+        try {
+            rotation.get(FILE_LIMIT.toSeconds(), TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            throw new IllegalArgumentException(
+                    "the rotation of the log file has not finished within " + FILE_LIMIT.toSeconds()
+                            + " s, and continues in the background: check the file's disk",
+                    e);
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("cannot rotate the log file", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static List<QueuedOutput> outputs() {
+        List<QueuedOutput> all = new ArrayList<>();
+        for (Appender<ILoggingEvent> appender : appenders()) {
+            if (appender instanceof OutputStreamAppender<ILoggingEvent> stream
+                    && stream.getOutputStream() instanceof QueuedOutput queued) {
+                all.add(queued);
             }
         }
+        return all;
     }
 
     private static List<Appender<ILoggingEvent>> appenders() {

@@ -43,6 +43,7 @@ class LogControlTest {
 
     @AfterEach
     void tidyUp() {
+        LogSettings.finish();
         added.forEach(appender -> {
             root.detachAppender(appender);
             appender.stop();
@@ -51,6 +52,7 @@ class LogControlTest {
     }
 
     private String text(String file) throws Exception {
+        LogSettings.finish();
         return Files.readString(directory.resolve(file));
     }
 
@@ -78,6 +80,7 @@ class LogControlTest {
     void aFileThatAnExternalToolRotatesIsReopened() throws Exception {
         log("log.file.rotation.size = 0");
         root.error("old");
+        LogSettings.finish();
         Files.move(directory.resolve("x.log"), directory.resolve("moved"));
         LogSettings.rotate();
         root.error("new");

@@ -9,18 +9,28 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.status.Status;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.config.Settings;
+import io.jumpmq.testing.Timeouts;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -53,13 +63,22 @@ class LogSettingsTest {
         Logger logger = context.getLogger("jumpmq.test");
         logger.setLevel(Level.DEBUG);
         for (Appender<ILoggingEvent> appender : new LogSettings(settings.build()).appenders(context)) {
-            logger.addAppender(appender);
+            context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
         }
         return logger;
     }
 
+    /** A file of the log's directory, once all lines so far are written. */
+    private Path written(String name) {
+        context.getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders().forEachRemaining(appender -> {
+            QueuedOutput output = (QueuedOutput) ((OutputStreamAppender<ILoggingEvent>) appender).getOutputStream();
+            assertThat(output.awaitWritten(Timeouts.DURATION)).isTrue();
+        });
+        return directory.resolve(name);
+    }
+
     private List<String> files() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
+        try (Stream<Path> files = Files.list(written(""))) {
             return files.map(file -> file.getFileName().toString()).sorted().toList();
         }
     }
@@ -69,7 +88,7 @@ class LogSettingsTest {
         Logger logger = logger("log.console = false", "log.file.level = warning", "nodename = rabbit@here");
         logger.info("quiet");
         logger.warn("loud");
-        assertThat(directory.resolve("rabbit@here.log"))
+        assertThat(written("rabbit@here.log"))
                 .content()
                 .contains("WARN  test loud")
                 .doesNotContain("quiet");
@@ -79,24 +98,60 @@ class LogSettingsTest {
     @ValueSource(strings = {"log.file.level = info", "log.file.rotation.size = 1000000"})
     void aFileThatWasRenamedOrDeletedIsOpenedAgain(String setting) throws IOException {
         Logger logger = logger("log.console = false", "log.file = a.log", setting);
-        Path file = directory.resolve("a.log");
         logger.info("first");
+        Path file = written("a.log");
 
-        Path renamed = Files.move(file, directory.resolve("old"));
+        Files.move(file, directory.resolve("old"));
         logger.info("second");
-        assertThat(renamed).content().contains("first").doesNotContain("second");
+        assertThat(written("old")).content().contains("first").doesNotContain("second");
         assertThat(file).content().contains("second");
 
         Files.delete(file);
         logger.info("third");
-        assertThat(file).content().contains("third");
+        assertThat(written("a.log")).content().contains("third");
+    }
+
+    /** A named pipe without a reader blocks its writer, as a frozen file system does. */
+    @ParameterizedTest
+    @DisabledOnOs(OS.WINDOWS)
+    @ValueSource(
+            strings = {"log.file.rotation.size = 0", "log.file.rotation.size = 100MB", "log.file.rotation.date = $M1D0"
+            })
+    void aFileThatHangsDelaysNoThreadAndLearnsWhatItMissed(String setting) throws Exception {
+        Logger logger = logger("log.console = false", "log.file = a.log", setting);
+        Path file = directory.resolve("a.log");
+        Files.move(file, directory.resolve("old"));
+        assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor())
+                .isZero();
+        String text = "x".repeat(QueuedOutput.MAX_WAITING_BYTES / 8);
+        int count = 20;
+
+        CompletableFuture.runAsync(() -> IntStream.range(0, count).forEach(line -> logger.info(text)))
+                .get(Timeouts.SECONDS, TimeUnit.SECONDS);
+
+        Pattern warning = Pattern.compile("dropped (\\d+) log lines from the file");
+        int written = 0;
+        int dropped = 0;
+        try (BufferedReader lines = Files.newBufferedReader(file)) {
+            while (written + dropped < count) {
+                String line = lines.readLine();
+                if (line.endsWith(text)) {
+                    written++;
+                } else {
+                    Matcher found = warning.matcher(line);
+                    assertThat(found.find()).as(line).isTrue();
+                    dropped += Integer.parseInt(found.group(1));
+                }
+            }
+        }
+        assertThat(dropped).isPositive().isEqualTo(count - written);
     }
 
     @Test
     void controlCharactersInAMessageCannotForgeALine() throws IOException {
         logger("log.console = false", "log.file = a.log")
                 .info("user '{}' logged in", "ü\n2026-01-01 00:00:00.000 INFO  audit user\u2028\u0085\u001b[31m");
-        assertThat(Files.readAllLines(directory.resolve("a.log")))
+        assertThat(Files.readAllLines(written("a.log")))
                 .singleElement()
                 .asString()
                 .matches(
@@ -110,9 +165,7 @@ class LogSettingsTest {
         logger("log.console = false", "log.file = a.log", "log.file.formatter = " + format)
                 .warn("queue '{}' failed", name, new IllegalStateException("no queue " + name));
         String escaped = "a\\u202e\\u2067\\u200f\\u061cb";
-        assertThat(directory.resolve("a.log"))
-                .content()
-                .contains("queue '" + escaped + "' failed", "no queue " + escaped);
+        assertThat(written("a.log")).content().contains("queue '" + escaped + "' failed", "no queue " + escaped);
     }
 
     @Test
@@ -120,7 +173,7 @@ class LogSettingsTest {
         Logger logger = logger("log.console = false", "log.file = a.log", "log.file.formatter = json");
         logger.warn("two\nlines \"quoted\"", new IllegalStateException("why"));
         logger.info("next");
-        List<String> lines = Files.readAllLines(directory.resolve("a.log"));
+        List<String> lines = Files.readAllLines(written("a.log"));
         assertThat(lines).hasSize(2);
         JsonNode line = new ObjectMapper().readTree(lines.get(0));
         assertThat(line.path("level").asText()).isEqualTo("warning");

@@ -27,13 +27,13 @@ class QueuedOutputTest {
 
     @Test
     void aReaderThatStallsDelaysNoWriterAndLearnsWhatItMissed() throws Exception {
-        try (QueuedOutput output = QueuedOutput.start(console, dropped::addAndGet)) {
+        try (QueuedOutput output = QueuedOutput.start("test", console, dropped::addAndGet)) {
             output.write("first\n".getBytes(UTF_8));
             blocked.await();
             for (int i = 0; i < 7; i++) {
                 output.write(new byte[QueuedOutput.MAX_WAITING_BYTES / 4]);
             }
-            output.awaitWritten(Duration.ofMillis(1));
+            assertThat(output.awaitWritten(Duration.ofMillis(1))).isFalse();
 
             reading.complete(null);
             output.awaitWritten(PATIENCE);
