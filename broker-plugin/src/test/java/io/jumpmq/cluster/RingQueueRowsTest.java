@@ -63,6 +63,29 @@ class RingQueueRowsTest extends SimulatedRing {
     }
 
     @Test
+    void anIdleQueueWithoutConsumersIsRarelyReviewedUntilOneArrives() throws IOException {
+        declare(0, Map.of(), Map.of());
+        publish(10);
+        review(4);
+
+        int reviews = 0;
+        for (int seconds = 0; seconds < 40; seconds += 2) {
+            reviews += node.broker().queues().reviewConsumers().size();
+            run(2_000);
+        }
+        assertThat(reviews).isEqualTo(2);
+        review(10);
+        assertThat(leader("a").ringStatus())
+                .as("its message is late within a minute")
+                .isNotNull();
+
+        consume("a");
+        review(4);
+        assertThat(node.broker().queues().reviewConsumers()).hasSize(1);
+        assertThat(rows("a")).containsExactly("behind warning");
+    }
+
+    @Test
     void aBacklogIsAWarningUntilItShrinks() throws IOException {
         declare(0, Map.of(), Map.of());
         RingClient consumer = consume("a");

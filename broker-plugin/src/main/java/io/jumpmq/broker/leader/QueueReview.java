@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.port.FeedingRing;
+import io.jumpmq.broker.runtime.NextReview;
 import io.jumpmq.broker.runtime.RingLookup;
 
 /** Decides on the reviewer's thread whether a queue needs its periodic review. A stale count only postpones that. */
@@ -11,16 +12,21 @@ final class QueueReview {
     private QueueReview() {}
 
     /** See {@code RunningQueue.reviewConsumers}. */
-    static boolean submit(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
+    static NextReview submit(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
         boolean isUnserved = core.ready() > 0 && core.figures().consumers() == 0;
         if (queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.keepsDeadLetters()) {
             loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
         }
-        return submitForRing(queue, core, loop, rings)
+        boolean isOnRing = submitForRing(queue, core, loop, rings);
+        boolean mayChange = (isOnRing && !isUnserved)
                 || core.unacknowledged() > 0
                 || core.keys().figures().stuckKeys() > 0
                 || core.statistics().awaitsReview()
                 || (queue.isElastic() && (core.ready() > 0 || core.figures().consumers() > 0));
+        if (mayChange) {
+            return NextReview.SOON;
+        }
+        return isOnRing ? NextReview.LATER : NextReview.NEVER;
     }
 
     /** A plain queue is measured while it is on a ring and has messages, and once more afterwards. */

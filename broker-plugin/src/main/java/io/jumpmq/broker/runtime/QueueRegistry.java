@@ -21,6 +21,7 @@ import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -57,6 +58,14 @@ public final class QueueRegistry {
 
     /** The queues that the next {@link #reviewConsumers} must visit even if they stay idle until then. */
     private List<Long> underReview = List.of();
+
+    /**
+     * The queues whose next review is {@link NextReview#LATER}. They are visited together, so that a node with many of
+     * them is idle in between, and can return its memory.
+     */
+    private final Set<Long> resting = new HashSet<>();
+
+    private long restingUntilMillis = Long.MIN_VALUE;
 
     private volatile long clockOffsetMillis;
 
@@ -281,14 +290,23 @@ public final class QueueRegistry {
         Set<Long> due = unreviewed.read(local::keySet);
         due.addAll(underReview);
         underReview = new ArrayList<>();
+        long nowMillis = context.commands().loop().clockMillis();
+        if (nowMillis >= restingUntilMillis) {
+            restingUntilMillis = nowMillis + NextReview.LATER_MILLIS;
+            due.addAll(resting);
+            resting.clear();
+        }
         List<QueueRecord> reviewed = new ArrayList<>();
         RingLookup rings = new RingLookup(context.commands().catalog()::vhost);
         for (long id : due) {
             RunningQueue leader = local.get(id);
             if (leader != null) {
                 reviewed.add(leader.record());
-                if (leader.reviewConsumers(rings)) {
+                NextReview next = leader.reviewConsumers(rings);
+                if (next == NextReview.SOON) {
                     underReview.add(id);
+                } else if (next == NextReview.LATER) {
+                    resting.add(id);
                 }
             }
         }

@@ -45,11 +45,8 @@ public interface RunningQueue extends QueueLeader {
 
     QueueRecord record();
 
-    /**
-     * See {@link QueueRegistry#reviewConsumers}. Returns whether the queue must be checked next time even if it stays
-     * idle.
-     */
-    boolean reviewConsumers(RingLookup rings);
+    /** See {@link QueueRegistry#reviewConsumers}. */
+    NextReview reviewConsumers(RingLookup rings);
 
     /** A number that changes whenever a consumer subscribes. */
     long subscriptions();
