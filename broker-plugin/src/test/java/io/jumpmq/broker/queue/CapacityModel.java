@@ -45,12 +45,16 @@ final class CapacityModel {
                                 .anyMatch(other -> model.shareTenant(key, other) && !model.shareBucket(key, other)));
     }
 
+    /** A key that is parked beyond the limit stops its tenant's keys in its bucket. Two in one bucket stop all its tenants. */
     private boolean mayBeBehindParkedKey(int key) {
-        return model.retries.parkedKeys() > maxParkedKeys
-                && IntStream.range(0, keys.count())
-                        .anyMatch(other -> model.retries.isParked(other)
-                                && model.shareTenant(key, other)
-                                && model.shareBucket(key, other));
+        int beyondLimit = model.retries.parkedKeys() - maxParkedKeys;
+        return (beyondLimit >= 1 && parkedInBucketOf(key).anyMatch(other -> model.shareTenant(key, other)))
+                || (beyondLimit >= 2 && parkedInBucketOf(key).count() >= 2);
+    }
+
+    private IntStream parkedInBucketOf(int key) {
+        return IntStream.range(0, keys.count())
+                .filter(other -> model.retries.isParked(other) && model.shareBucket(key, other));
     }
 
     /** The number of buckets with ready messages, summed over all tenants. */

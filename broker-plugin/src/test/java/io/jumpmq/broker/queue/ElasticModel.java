@@ -397,8 +397,12 @@ final class ElasticModel {
         trials.left(item);
     }
 
-    boolean isReadySuspect(long position) {
-        return readyByKey.stream().anyMatch(list -> trials.isSuspect(list.get(position)));
+    /** How long the queue may set the message at this position aside; 0 unless it is a ready suspect. */
+    long maxSetAsideMillis(long position) {
+        return readyByKey.stream()
+                .mapToLong(list -> trials.maxSetAsideMillis(list.get(position)))
+                .max()
+                .orElse(0);
     }
 
     // Members.

@@ -303,7 +303,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         noteWaitingDeaths();
         arrive();
         trace("  " + consumer.tag() + " gets " + delivery.position() + " of bucket " + delivery.bucket());
-        model.retries.observe(parked, model::isReadySuspect, now);
+        model.retries.observe(parked, model::maxSetAsideMillis, now);
         model.delivered(consumer, delivery, isTrial, now);
         receivers.put(delivery.bucket(), consumer);
         counts.add("deliveries of tenants after a change of leader", model.knowsAllBuckets() ? 0 : 1);
@@ -437,7 +437,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     }
 
     private void observeKeys() {
-        model.retries.observe(parkedKeys(), model::isReadySuspect, now);
+        model.retries.observe(parkedKeys(), model::maxSetAsideMillis, now);
     }
 
     private List<StuckKey> parkedKeys() {

@@ -9,6 +9,8 @@ import io.jumpmq.simulation.Seeds;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An elastic queue keeps the invariants of {@link ElasticModel} and {@link OvertakingModel}, whatever its consumers,
@@ -18,6 +20,13 @@ class ElasticStoryTest {
     @Test
     void theInvariantsHoldThroughThousandsOfMembershipEvents() {
         run(Seeds.from(1, 30), 5_000);
+    }
+
+    /** The first seed stops a whole bucket for lack of memory. In the others, a fatal message yields its tenant's trial. */
+    @ParameterizedTest
+    @ValueSource(longs = {200_004, 200_146, 200_176})
+    void theInvariantsHoldInRareStates(long seed) {
+        run(new Seeds(seed, 1), 0);
     }
 
     @Test

@@ -14,11 +14,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.LongPredicate;
+import java.util.function.LongUnaryOperator;
 
 /** The part of {@link ElasticModel} that knows which keys are parked, and until when. Its delays are linear. */
 final class RetryModel {
-    /** The queue offers a suspect that it has set aside again after this time at the latest. */
+    /** The queue offers a suspect that waits for a consumer or for another trial again after this time at the latest. */
     static final long SET_ASIDE_MILLIS = 1_000;
 
     private static final long AT_LIMIT = Long.MAX_VALUE;
@@ -68,8 +68,12 @@ final class RetryModel {
         return item.failures >= deliveryLimit;
     }
 
-    /** Learns from the queue's list of parked keys which of them it has set aside, and checks that it may. */
-    void observe(List<StuckKey> parked, LongPredicate isReadySuspect, long nowMillis) {
+    /**
+     * Learns from the queue's list of parked keys which of them it has set aside, and checks that it may.
+     *
+     * @param maxSetAsideMillis gives how long the message at a position may be set aside; 0 unless it is a ready suspect
+     */
+    void observe(List<StuckKey> parked, LongUnaryOperator maxSetAsideMillis, long nowMillis) {
         Map<Integer, Wait> before = Map.copyOf(setAside);
         setAside.clear();
         for (StuckKey listed : parked) {
@@ -86,8 +90,13 @@ final class RetryModel {
             // An earlier message that returns takes over the rest of the suspect's wait.
             Wait old = before.get(key);
             boolean isKnown = old != null && (wait.position < old.position || wait.equals(old));
-            require(isKnown || isReadySuspect.test(wait.position), "9: parked without a reason", key);
-            require(wait.dueMillis <= nowMillis + SET_ASIDE_MILLIS, "9: set aside for too long", key);
+            long maxMillis = maxSetAsideMillis.applyAsLong(wait.position);
+            require(isKnown || maxMillis > 0, "9: parked without a reason", key);
+            require(
+                    wait.dueMillis <= nowMillis + Math.max(maxMillis, SET_ASIDE_MILLIS)
+                            || (isKnown && wait.dueMillis == old.dueMillis),
+                    "9: set aside for too long",
+                    key);
             setAside.put(key, wait);
         }
         possibleWaits.clear();

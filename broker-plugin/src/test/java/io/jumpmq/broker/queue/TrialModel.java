@@ -35,6 +35,9 @@ final class TrialModel {
 
     private static final int MAX_DEPARTURES = 5;
 
+    /** For this long, a message that has failed a trial may let its tenant's other keys go first. */
+    private static final long YIELD_MILLIS = 5_000;
+
     /** What is known of a message that was unsettled at a departure. */
     private static final class History {
         int departures;
@@ -78,7 +81,9 @@ final class TrialModel {
     private boolean maySearchHaveEnded;
 
     boolean hasTenants;
-    private final Set<Integer> suspectedTenants = new HashSet<>();
+
+    /** The tenants that may be suspected, each with its keys that have failed a trial since its last acknowledgement. */
+    private final Map<Integer, Set<Integer>> suspectedTenants = new HashMap<>();
 
     TrialModel(NumberedKeys keys, EventCounts counts) {
         this.keys = keys;
@@ -89,9 +94,18 @@ final class TrialModel {
         return histories.containsKey(item) && histories.get(item).isSuspect();
     }
 
+    /** How long the queue may set a message aside. It yields a trial only once two keys of its tenant have failed one. */
+    long maxSetAsideMillis(Item item) {
+        if (!isSuspect(item)) {
+            return 0;
+        }
+        Set<Integer> failedKeys = suspectedTenants.getOrDefault(keys.tenantOf(item.key), Set.of());
+        return histories.get(item).hasFailed && failedKeys.size() >= 2 ? YIELD_MILLIS : RetryModel.SET_ASIDE_MILLIS;
+    }
+
     /** Whether all messages of this key's tenant may be waiting for trials. */
     boolean maySuspectTenantOf(int key) {
-        return suspectedTenants.contains(keys.tenantOf(key));
+        return suspectedTenants.containsKey(keys.tenantOf(key));
     }
 
     void advance(long nowMillis) {
@@ -188,7 +202,9 @@ final class TrialModel {
             maySearchHaveEnded = true;
             counts.add("failed trials");
             if (hasTenants) {
-                suspectedTenants.add(keys.tenantOf(item.key));
+                suspectedTenants
+                        .computeIfAbsent(keys.tenantOf(item.key), unused -> new HashSet<>())
+                        .add(item.key);
             }
             int allowed = history.share == history.earlierShare ? 16 : isLastAttempt ? 2 : 1;
             boolean isRepeated = wasAlone && history.share > 0 && history.repeats < allowed;
