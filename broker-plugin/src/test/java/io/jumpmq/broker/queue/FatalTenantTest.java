@@ -15,8 +15,10 @@ import io.jumpmq.broker.queue.stats.TenantFigures;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -41,10 +43,12 @@ class FatalTenantTest {
     /** When each unfinished message was published, by body. */
     private final Map<String, Long> waiting = new HashMap<>();
 
+    /** The body of the message that has caused each crash. */
+    private final List<String> crashes = new ArrayList<>();
+
     private QueueUnderTest test;
     private Predicate<String> isFatal = body -> body.startsWith("bad ");
     private int published;
-    private int crashes;
     private long longestWaitMillis;
 
     private final class Worker {
@@ -85,6 +89,7 @@ class FatalTenantTest {
         }
 
         void crash() {
+            crashes.add(RecordingChannel.body(buffer.element()));
             List<Delivery> held = Stream.of(
                             running.stream().map(Job::delivery), buffer.stream(), channel.taken().stream())
                     .flatMap(deliveries -> deliveries)
@@ -94,7 +99,6 @@ class FatalTenantTest {
             test.queue.remove(List.of(consumer), held, test.now);
             consumer = null;
             startMillis = test.now + restartMillis + random.nextInt(restartMillis / 5);
-            crashes++;
         }
     }
 
@@ -165,9 +169,9 @@ class FatalTenantTest {
 
         publish("bad", 300, 600);
         assertThat(run(15 * restartMillis)).as("seed %d", SEED).isLessThan(2L * restartMillis);
-        crashes = 0;
+        crashes.clear();
         assertThat(run(120_000)).as("seed %d", SEED).isLessThan(2L * restartMillis);
-        assertThat(crashes).as("seed %d", SEED).isBetween(5, 25);
+        assertThat(crashes).as("seed %d", SEED).hasSizeBetween(5, 25);
 
         isFatal = body -> false;
         run(100_000);
@@ -213,6 +217,39 @@ class FatalTenantTest {
         for (int second = 0; second < 60; second++) {
             publish("mixed", Integer.MAX_VALUE, 1);
             assertThat(run(1_000)).as("seed %d", SEED).isLessThan(11_000);
+        }
+    }
+
+    /**
+     * Three messages have ended a worker, and compete with each other and with new keys that never run out. The healthy ones
+     * among those end the suspicion again and again, and the fatal ones renew it.
+     */
+    @ParameterizedTest
+    @CsvSource({"1, 0, 0, false", "1, 2, 0, false", "3, 2, 0, true", "1, 2, 1, false"})
+    void noFatalMessageYieldsAllTrialsOfItsTenant(int count, int fatalPerSecond, int healthyPerSecond, boolean probes) {
+        start(count, 1, 1_000, probes);
+        Set<String> fatal = new HashSet<>();
+        isFatal = fatal::contains;
+        publishFatal(3, fatal);
+        List<String> first = List.copyOf(fatal);
+        run(30_000);
+        assertThat(crashes).as("seed %d", SEED).containsAll(first);
+
+        for (int second = 0; second < 120; second++) {
+            if (second == 20) {
+                crashes.clear();
+            }
+            publishFatal(fatalPerSecond, fatal);
+            publish("bad", Integer.MAX_VALUE, healthyPerSecond);
+            run(1_000);
+        }
+        assertThat(crashes).as("seed %d", SEED).containsAll(first);
+    }
+
+    private void publishFatal(int count, Set<String> bodies) {
+        for (int i = 0; i < count; i++) {
+            bodies.add("bad " + published);
+            publish("bad", Integer.MAX_VALUE, 1);
         }
     }
 

@@ -21,16 +21,24 @@ final class Admissions {
     private final KeyTable keys;
     private final Suspects suspects;
     private final SuspectTenants tenants;
+    private final FatalMessages fatal;
     private final Backlog ready;
     private final Chance chance;
 
     /** When the queue last got a consumer after having none. */
     private long consumedSinceMillis;
 
-    Admissions(KeyTable keys, Suspects suspects, SuspectTenants tenants, Backlog ready, Chance chance) {
+    Admissions(
+            KeyTable keys,
+            Suspects suspects,
+            SuspectTenants tenants,
+            FatalMessages fatal,
+            Backlog ready,
+            Chance chance) {
         this.keys = keys;
         this.suspects = suspects;
         this.tenants = tenants;
+        this.fatal = fatal;
         this.ready = ready;
         this.chance = chance;
     }
@@ -93,17 +101,20 @@ final class Admissions {
     }
 
     /**
-     * Delays a message that has already ended a consumer, so that its tenant's other keys get the next trial. Otherwise
-     * the retries of two fatal messages would take all the trials, and no healthy message could end the suspicion.
+     * Delays a message that has already ended a consumer, so that its tenant's other keys get the next trial; see
+     * {@link FatalMessages}.
      *
      * @param restEndMillis since when the tenant may have its next trial
      */
     private boolean yieldsTenantTrial(QueueEntry entry, long restEndMillis, long nowMillis) {
         long dueMillis = restEndMillis + FailureBudget.MAX_PROBE_INTERVAL_MILLIS;
-        if (dueMillis <= nowMillis || !suspects.hasEndedConsumer(entry) || !ready.hasOtherReadyKeys(entry)) {
+        if (dueMillis <= nowMillis || !fatal.awaitsTurn(entry)) {
             return false;
+        } else if (!ready.hasOtherReadyKeys(entry)) {
+            // The queue then offers the message whose turn it is, which may be this one.
+            return fatal.giveSpareTurn(Objects.requireNonNull(tenants.tenantOf(entry)));
         }
-        setAside(entry, dueMillis, nowMillis);
+        fatal.yielded(setAside(entry, dueMillis, nowMillis));
         return true;
     }
 

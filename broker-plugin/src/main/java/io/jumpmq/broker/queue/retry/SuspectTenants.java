@@ -28,13 +28,20 @@ final class SuspectTenants {
         Evidence(long firstKeyId) {
             this.firstKeyId = firstKeyId;
         }
+
+        /** Whether the tenant must wait between its trials. */
+        boolean limitsTrials() {
+            return endedConsumerAtMillis != QueueEntry.NEVER;
+        }
     }
 
     private final Backlog ready;
+    private final FatalMessages fatal;
     private final Map<Tenant, Evidence> byTenant = new LinkedHashMap<>(0);
 
-    SuspectTenants(Backlog ready) {
+    SuspectTenants(Backlog ready, FatalMessages fatal) {
         this.ready = ready;
+        this.fatal = fatal;
     }
 
     /** Null if the queue has no tenants, or only relays the message. */
@@ -60,7 +67,7 @@ final class SuspectTenants {
      */
     long earliestTrialMillis(QueueEntry entry, long consumedSinceMillis, long maxRestartMillis) {
         Evidence evidence = find(entry);
-        if (evidence == null || evidence.endedConsumerAtMillis == QueueEntry.NEVER) {
+        if (evidence == null || !evidence.limitsTrials()) {
             return Long.MIN_VALUE;
         }
         long restartMillis = Math.min(consumedSinceMillis - evidence.endedConsumerAtMillis, maxRestartMillis);
@@ -78,7 +85,8 @@ final class SuspectTenants {
             long keyId = ready.keyId(entry.message(), entry.position());
             Evidence evidence = byTenant.computeIfAbsent(tenant, unused -> new Evidence(keyId));
             evidence.needsTrials = true;
-            if (keyId != evidence.firstKeyId || evidence.endedConsumerAtMillis != QueueEntry.NEVER) {
+            fatal.endedConsumer(entry, tenant, evidence.limitsTrials());
+            if (keyId != evidence.firstKeyId || evidence.limitsTrials()) {
                 evidence.endedConsumerAtMillis = nowMillis;
             }
         }
@@ -104,8 +112,11 @@ final class SuspectTenants {
     /** Stops suspecting a message's tenant, and returns whether it was suspected. */
     boolean forget(QueueEntry entry) {
         Tenant tenant = byTenant.isEmpty() ? null : tenantOf(entry);
-        if (tenant == null || byTenant.remove(tenant) == null) {
+        Evidence evidence = byTenant.remove(tenant);
+        if (tenant == null || evidence == null) {
             return false;
+        } else if (evidence.limitsTrials()) {
+            fatal.acquitted(tenant);
         }
         tenant.awaitTrial(Long.MIN_VALUE);
         return true;
