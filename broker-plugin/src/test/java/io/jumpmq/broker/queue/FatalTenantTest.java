@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -37,7 +38,6 @@ class FatalTenantTest {
 
     private record Job(Delivery delivery, long endMillis) {}
 
-    private final SplittableRandom random = new SplittableRandom(SEED);
     private final List<Worker> workers = new ArrayList<>();
 
     /** When each unfinished message was published, by body. */
@@ -46,6 +46,7 @@ class FatalTenantTest {
     /** The body of the message that has caused each crash. */
     private final List<String> crashes = new ArrayList<>();
 
+    private SplittableRandom random = new SplittableRandom(SEED);
     private QueueUnderTest test;
     private Predicate<String> isFatal = body -> body.startsWith("bad ");
     private int published;
@@ -201,10 +202,26 @@ class FatalTenantTest {
         }
     }
 
-    /** A healthy message waits for its tenant's next trial, and for one more if a crash interrupts it. */
+    /**
+     * A healthy message waits 5 s for its tenant's next trial, and as long again for each trial that a crash interrupts. That
+     * happens by chance, so the test bounds the median of many runs, and no run may wait until the queue is behind.
+     */
     @ParameterizedTest
     @CsvSource({"2, 1, 1", "4, 3, 1", "4, 3, 100"})
     void theRetriesOfFatalMessagesDoNotTakeAllTrialsOfTheirTenant(int fatalCount, int count, int handlers) {
+        List<Long> waits = LongStream.range(SEED, SEED + 21)
+                .mapToObj(seed -> longestWaitBesideFatalMessages(seed, fatalCount, count, handlers))
+                .sorted()
+                .toList();
+
+        assertThat(waits.get(waits.size() / 2)).as("seeds from %d", SEED).isLessThan(11_000);
+        assertThat(waits).as("seeds from %d", SEED).allMatch(millis -> millis < 30_000);
+    }
+
+    private long longestWaitBesideFatalMessages(long seed, int fatalCount, int count, int handlers) {
+        random = new SplittableRandom(seed);
+        workers.clear();
+        waiting.clear();
         start(count, handlers, 1_000, true);
         publish("mixed", Integer.MAX_VALUE, fatalCount);
         List<String> fatal = waiting.keySet().stream()
@@ -214,10 +231,12 @@ class FatalTenantTest {
         run(5_000 * fatalCount);
         fatal.forEach(waiting::remove);
 
+        long longest = 0;
         for (int second = 0; second < 60; second++) {
             publish("mixed", Integer.MAX_VALUE, 1);
-            assertThat(run(1_000)).as("seed %d", SEED).isLessThan(11_000);
+            longest = Math.max(longest, run(1_000));
         }
+        return longest;
     }
 
     /**
