@@ -63,6 +63,10 @@ final class ClusterOfBrokers {
         return nodes;
     }
 
+    Simulation simulation() {
+        return simulation;
+    }
+
     SimulatedNetwork network() {
         return network;
     }

@@ -64,8 +64,12 @@ public interface NodeStorage {
      */
     void stop(Map<Long, Long> seen) throws IOException;
 
-    /** A storage that keeps nothing. */
-    record Volatile(Incarnation incarnation, CatalogLog catalogLog) implements NodeStorage {
+    /** A storage that keeps nothing. It may start with a copy of another broker's catalog. */
+    record Volatile(Incarnation incarnation, CatalogLog catalogLog, List<Change> recovered) implements NodeStorage {
+        public Volatile(Incarnation incarnation, CatalogLog catalogLog) {
+            this(incarnation, catalogLog, List.of());
+        }
+
         public Volatile() {
             this(TestIds.NODE, new VolatileCatalogLog());
         }
@@ -76,8 +80,8 @@ public interface NodeStorage {
         }
 
         @Override
-        public List<Change> recovered() {
-            return List.of();
+        public boolean isAlone() {
+            return recovered.isEmpty();
         }
 
         @Override

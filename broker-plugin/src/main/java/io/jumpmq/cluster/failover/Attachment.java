@@ -66,6 +66,11 @@ final class Attachment {
         return servesConsumers() || phase == Phase.FINISHING;
     }
 
+    /** Whether the catalog has moved the replicated queue to another leader. */
+    boolean isReplacedIn(LeaderLocation current) {
+        return current.isReplicated() && !current.leadsTo(route.site());
+    }
+
     boolean hasEnded() {
         return phase == Phase.ENDED;
     }

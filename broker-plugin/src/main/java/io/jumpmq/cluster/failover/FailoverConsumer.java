@@ -4,7 +4,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumption;
-import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -72,6 +71,10 @@ final class FailoverConsumer {
     String member() {
         String id = terms.member().id();
         return id != null ? id : MemberOptions.ANONYMOUS_PREFIX + "member-" + Long.toHexString(token());
+    }
+
+    boolean isAutoAck() {
+        return terms.noAck();
     }
 
     boolean isAccepted() {
@@ -298,7 +301,7 @@ final class FailoverConsumer {
             if (terms.noAck()) {
                 owner.queue.origins().drops().count(DropReason.CONSUMER_GONE, owner.queue.record(), 1);
             } else {
-                leader.port.settle(owner.loop, Settlement.RELEASE, delivery);
+                owner.release(Leftovers.of(leader, delivery));
             }
         }
 

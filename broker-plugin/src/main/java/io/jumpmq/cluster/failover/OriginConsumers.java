@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One loop's consumers of one queue, from their subscription until they are cancelled or closed. */
@@ -168,6 +169,20 @@ final class OriginConsumers {
 
     List<Long> numbersAt(Attachment leader) {
         return numbersAt(leader, byNumber.values());
+    }
+
+    List<Long> autoAckNumbersAt(Attachment leader) {
+        return numbersAt(
+                leader,
+                byNumber.values().stream().filter(FailoverConsumer::isAutoAck).toList());
+    }
+
+    /** The numbers that a leader has given to the auto-ack consumers of a resumption. */
+    static List<Long> autoAckNumbers(List<FailoverConsumer> resumed, Resumed answer) {
+        return IntStream.range(0, resumed.size())
+                .filter(index -> resumed.get(index).isAutoAck())
+                .mapToObj(answer.consumers()::get)
+                .toList();
     }
 
     private static List<Long> numbersAt(Attachment leader, Collection<FailoverConsumer> consumers) {

@@ -4,6 +4,7 @@ import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.node.Incarnation;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -203,7 +204,9 @@ final class QueueHost implements LaneHandler {
             otherwise.run();
         } else {
             hasSuspended = true;
-            origins.suspend(origin, parting, () -> remindOrigin(id, parting.leader));
+            NodeId peer = Objects.requireNonNull(lane).peer().node();
+            boolean isRouter = broker.catalog().cluster().member(peer) == null;
+            origins.suspend(origin, isRouter, parting, () -> remindOrigin(id, parting.leader));
         }
     }
 

@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.runtime.Claimants;
+import io.jumpmq.cluster.failover.FailoverQueue;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -78,16 +79,17 @@ final class VisitingOrigins {
      * Suspends an origin's consumers and deliveries: the leader keeps them but delivers nothing, until the origin
      * resumes or has failed.
      *
+     * @param isRouter whether the origin is on a router, whose failure the catalog does not record
      * @param remind asks the origin to resume, and returns whether it still can
      */
-    void suspend(long origin, Parting parting, BooleanSupplier remind) {
+    void suspend(long origin, boolean isRouter, Parting parting, BooleanSupplier remind) {
         parting.consumers.values().forEach(consumer -> parting.leader.suspend(loop, consumer));
         Key key = new Key(origin, parting.leader);
         Parting earlier = suspended.put(key, parting);
         if (earlier != null) {
             earlier.release(loop);
         }
-        awaitResumption(key, parting, remind);
+        awaitResumption(key, isRouter, parting, remind);
         Objects.requireNonNullElse(waiting.remove(key), List.<Runnable>of()).forEach(Runnable::run);
     }
 
@@ -109,16 +111,40 @@ final class VisitingOrigins {
         }
     }
 
-    private void awaitResumption(Key key, Parting parting, BooleanSupplier remind) {
+    private void awaitResumption(Key key, boolean isRouter, Parting parting, BooleanSupplier remind) {
         loop.schedule(
                 () -> {
-                    if (suspended.get(key) == parting && remind.getAsBoolean()) {
-                        awaitResumption(key, parting, remind);
-                    } else if (suspended.remove(key, parting)) {
-                        parting.release(loop);
+                    if (suspended.get(key) != parting) {
+                        return;
+                    } else if (remind.getAsBoolean()) {
+                        awaitResumption(key, isRouter, parting, remind);
+                    } else if (isRouter) {
+                        releaseAfterCheckpoint(key, parting);
+                    } else {
+                        release(key, parting);
                     }
                 },
                 Claimants.REQUEST_MILLIS);
+    }
+
+    /**
+     * Releases what a lost router holds, once the leader has proved that it still leads, or has stopped. Otherwise the
+     * router's clients may still work on those messages, under a successor that this node does not know of. A replaced
+     * leader completes no checkpoint, and its node is out of service long before the timeout. So the timeout only ends the
+     * wait of a leader that cannot write.
+     */
+    private void releaseAfterCheckpoint(Key key, Parting parting) {
+        Timer timeout = loop.schedule(() -> release(key, parting), FailoverQueue.TIMEOUT_MILLIS);
+        parting.leader.checkpoint(loop, reply -> {
+            timeout.cancel();
+            release(key, parting);
+        });
+    }
+
+    private void release(Key key, Parting parting) {
+        if (suspended.remove(key, parting)) {
+            parting.release(loop);
+        }
     }
 
     /** Removes and returns the consumers and deliveries that an origin has suspended at a leader. */
