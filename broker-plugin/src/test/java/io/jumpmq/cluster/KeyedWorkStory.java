@@ -27,7 +27,7 @@ import java.util.Map;
  * <li>{@link QueueChanger}: they change the keys and tenants of queues, and make plain ones elastic.
  * <li>{@link RingOperator}, {@link RetirementChanges}: they change the ring, and retire and delete its queues.
  * <li>{@link ShovelOperator}: they redefine and restart shovels.
- * <li>{@link WorkFaults}: with most seeds, nodes crash, stall and are partitioned.
+ * <li>{@link WorkFaults}: with most seeds, nodes crash, stall and are partitioned, and single links are cut.
  * <li>{@link WorkIncidents}: with most seeds, a queue meets an outage, a hang, a crash loop and a pause.
  * <li>{@link TenantIncidents}: in runs with tenants, one of them floods, fails, crashes consumers, and is limited,
  *     paused, purged and redriven.
@@ -40,7 +40,8 @@ import java.util.Map;
  * serve every key, and no ring wait, retirement, finite shovel or row in the list of problems may remain. Every confirmed
  * message must have been processed; on the ring, it may instead have been dead-lettered or counted as dropped.
  * The {@link WorkLedger} checks order, duplicates, pauses and limits, and the {@link WaitInvariants} check after each tick
- * that healthy keys leave and that late messages are reported. The {@link WorkPlan} may make the queues' internal limits small.
+ * that healthy keys leave and that late messages are reported. The {@link OverlapInvariant} checks that a key has one worker.
+ * The {@link WorkPlan} may make the queues' internal limits small.
  */
 final class KeyedWorkStory extends Story {
     private static final int STEPS = 50;
@@ -104,6 +105,7 @@ final class KeyedWorkStory extends Story {
         declare();
         int retirementStep = dice.below(STEPS);
         int shovelStep = dice.below(STEPS);
+        int cutStep = dice.below(STEPS);
         int handlerStep = dice.below(STEPS * 3 / 2); // Beyond the last step, it may meet a dead node.
         Map<WorkIncidents.Kind, Integer> incidentSteps = new EnumMap<>(WorkIncidents.Kind.class);
         for (WorkIncidents.Kind kind : plan.incidents()) {
@@ -132,6 +134,9 @@ final class KeyedWorkStory extends Story {
             }
             if (plan.hasFailures() && i == shovelStep) {
                 faults.stallShovel(shovels.routes().get((int) (seed / 2 % 3)));
+            }
+            if (plan.hasFailures() && i == cutStep) {
+                faults.cutOffLeader();
             }
             if (i % 8 == seed % 8) {
                 nodes.serving()

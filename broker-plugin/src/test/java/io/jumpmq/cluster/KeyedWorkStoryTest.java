@@ -16,6 +16,7 @@ class KeyedWorkStoryTest {
     private static final List<String> FREQUENT_EVENTS = List.of(
             "confirms",
             "ring changes",
+            WorkFaults.CUT_OFF_LEADERS,
             "changes of x-hash-header",
             "queues that became elastic",
             "resends",
@@ -87,6 +88,8 @@ class KeyedWorkStoryTest {
             "drains",
             "deployments",
             "crashes",
+            "links cut in one direction",
+            "links cut in both directions",
             "hung loops",
             "full disks",
             "nodes dead for good",

@@ -289,8 +289,13 @@ final class ReplicatedCluster {
      */
     private boolean staysUp(QueueClient client, QueueClient.Delivery since) {
         return client.queue.isQuorum
-                && declaredDownMillis.getOrDefault(client.node.id(), -1L) < since.atMillis()
+                && !wasDownSince(client.node, since.atMillis())
                 && !faults.excuseRefusal(client.queue);
+    }
+
+    /** Whether any running node's catalog has listed a node as down, at this time or later. */
+    boolean wasDownSince(ClusteredNode node, long millis) {
+        return declaredDownMillis.getOrDefault(node.id(), Long.MIN_VALUE) >= millis;
     }
 
     // Time.

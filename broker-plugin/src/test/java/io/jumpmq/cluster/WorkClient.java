@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -149,6 +150,14 @@ final class WorkClient implements SimulatedClient.Listener {
         return Stream.concat(
                 running.values().stream().map(Running::job),
                 Stream.concat(held.values().stream(), hung.values().stream()));
+    }
+
+    /** Visits the tags and jobs of the deliveries that wait for a handler or run, unless it has stopped working. */
+    void forEachInProgress(BiConsumer<Long, Job> visitor) {
+        if (!isLeaving && !isCancelled) {
+            held.forEach(visitor);
+            running.forEach((tag, handler) -> visitor.accept(tag, handler.job));
+        }
     }
 
     Collection<Job> held() {

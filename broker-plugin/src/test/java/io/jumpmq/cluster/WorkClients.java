@@ -41,6 +41,7 @@ final class WorkClients {
     private final ReplicatedCluster cluster;
     private final WorkNodes nodes;
     private final WorkLedger jobs;
+    private final OverlapInvariant overlaps;
     private final List<WorkClient> clients = new ArrayList<>();
 
     /** The queues that have consumers, with their prefetch. */
@@ -84,6 +85,7 @@ final class WorkClients {
         this.cluster = context.cluster();
         this.nodes = context.nodes();
         this.jobs = context.jobs();
+        this.overlaps = new OverlapInvariant(context);
     }
 
     void consumeFrom(WorkQueue queue) {
@@ -161,6 +163,10 @@ final class WorkClients {
         cluster.trace("kill the consumers of " + queue);
         abandon(queue);
         consumersOf(queue).forEach(WorkClient::hangUp);
+    }
+
+    WorkClient addConsumer(ClusteredNode node, String queue) {
+        return connect(node).consume(queue, prefetches.get(queue));
     }
 
     void hangUp(ClusteredNode node) {
@@ -289,7 +295,7 @@ final class WorkClients {
         if (nodes.hasRetirements()) {
             jobs.retiring();
         }
-        clients.forEach(WorkClient::listen);
+        listen();
         clients.stream()
                 .filter(client -> client.isCancelled() && !client.isOpen())
                 .forEach(client -> counts.add("ends of clients that ignored a cancel"));
@@ -303,7 +309,7 @@ final class WorkClients {
         if (!serving.isEmpty()
                 && !wanted.equals(abandonedQueue)
                 && consumersOf(wanted).count() < 2) {
-            connect(dice.pick(serving)).consume(wanted, prefetches.get(wanted));
+            addConsumer(dice.pick(serving), wanted);
         }
         for (WorkClient consumer : clients) {
             consumer.finish(cluster.nowMillis());
@@ -319,6 +325,7 @@ final class WorkClients {
     /** Lets the clients read what the brokers have sent. */
     void listen() {
         clients.forEach(WorkClient::listen);
+        overlaps.check(clients);
     }
 
     private void process(WorkClient consumer, Job job) {

@@ -4,6 +4,7 @@ import static io.jumpmq.cluster.WorkNodes.broker;
 import static io.jumpmq.cluster.WorkNodes.record;
 import static io.jumpmq.cluster.WorkNodes.retirements;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.simulation.EventCounts;
 import java.io.IOException;
@@ -16,6 +17,8 @@ import java.util.function.BooleanSupplier;
  * faults first start one, and then strike the node that runs it.
  */
 final class WorkFaults {
+    static final String CUT_OFF_LEADERS = "leaders replaced behind a cut link, with jobs on another node";
+
     /** The longest time for which a fault waits for the moment to strike. */
     private static final long AIM_MILLIS = 4_000;
 
@@ -55,11 +58,32 @@ final class WorkFaults {
         jobs.leaderMayBeLost();
         switch (dice.below(7)) {
             case 0, 1 -> crash(node);
-            case 2 -> cluster.faults.isolate(node);
+            case 2 -> partition(node, other);
             case 3 -> cluster.faults.breakLanes(node, other);
             case 4 -> cluster.faults.stall(node, dice.below(8_000));
             case 5 -> stallLoop(node, dice.pick(node.broker().loops()), dice.below(300));
             default -> stallDisk(node, dice.below(300));
+        }
+    }
+
+    /** Isolates a node, or cuts only its link to another. */
+    private void partition(ClusteredNode node, ClusteredNode other) {
+        if (node == other) {
+            cluster.faults.isolate(node);
+        } else {
+            cutLink(node, other);
+        }
+    }
+
+    /** Cuts a link in either direction, or in both. */
+    private void cutLink(ClusteredNode one, ClusteredNode other) {
+        int ways = dice.below(3);
+        counts.add(ways == 0 ? "links cut in both directions" : "links cut in one direction");
+        if (ways != 1) {
+            cluster.faults.cut(one, other);
+        }
+        if (ways != 2) {
+            cluster.faults.cut(other, one);
         }
     }
 
@@ -129,6 +153,52 @@ final class WorkFaults {
             wake(leader);
         }
         clients.recover();
+    }
+
+    /**
+     * Cuts the link between a queue's leader and the catalog's leader, while a worker on the third node holds jobs and one
+     * on the leader's node waits for them. The cluster replaces that leader, which keeps running without knowing it.
+     */
+    void cutOffLeader() throws IOException {
+        ClusteredNode asked = recover();
+        ClusteredNode catalogLeader = cluster.brokers.leader();
+        List<String> candidates = ring.stayingQueues().stream()
+                .filter(name -> ring.queue(name).isQuorum() && record(asked, name) != null)
+                .filter(name -> catalogLeader != null && leaderOf(asked, name) != catalogLeader)
+                .toList();
+        if (candidates.isEmpty()) {
+            return;
+        }
+        String queue = dice.pick(candidates);
+        ClusteredNode leader = leaderOf(asked, queue);
+        ClusteredNode third = nodes.running()
+                .filter(node -> node != leader && node != catalogLeader)
+                .findFirst()
+                .orElseThrow();
+        clients.kill(queue);
+        clients.slowDown(queue);
+        WorkClient worker = clients.addConsumer(third, queue);
+        clients.burst(asked, RingClient.RING, 20, 0);
+        clients.run(20);
+        clients.addConsumer(leader, queue);
+        clients.run(10);
+        boolean hasJobs = !worker.held().isEmpty();
+        jobs.leaderMayBeLost();
+        cutLink(leader, catalogLeader);
+        for (long end = cluster.nowMillis() + dice.between(2_500, 7_000); cluster.nowMillis() < end; ) {
+            clients.run(1);
+            clients.idle(9);
+        }
+        counts.add(CUT_OFF_LEADERS, hasJobs && leaderOf(third, queue) != leader ? 1 : 0);
+        clients.recover();
+        clients.run(30);
+        nodes.heal();
+    }
+
+    /** The node that leads a queue, as another node knows it; null if the queue is gone. */
+    private ClusteredNode leaderOf(ClusteredNode asked, String queue) {
+        QueueRecord known = record(asked, queue);
+        return known == null ? null : cluster.node(known.leaderNode().node());
     }
 
     /** Crashes the node of a shovel that has messages in flight. */

@@ -1,0 +1,93 @@
+package io.jumpmq.cluster;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.simulation.EventCounts;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Checks that no key of a quorum queue in a {@link KeyedWorkStory} is with two workers at once. A worker has a job from its
+ * delivery until the worker settles it, hangs on it, leaves, or loses its subscription or connection. There are two
+ * exceptions:
+ *
+ * <ul>
+ * <li>The first worker's node has been declared down since that worker got its job.
+ * <li>The second worker's node was already declared down when the first worker got its job. A leader on that node may not
+ *     know that it was replaced, and cannot know what its successor delivers.
+ * </ul>
+ */
+final class OverlapInvariant {
+    private record Place(String queue, String key) {}
+
+    private record Delivery(WorkClient worker, long tag, Job job) {}
+
+    /** When a delivery was first seen, and which nodes were declared down then. */
+    private record Start(long millis, List<ClusteredNode> down) {}
+
+    private final ReplicatedCluster cluster;
+    private final EventCounts counts;
+    private Map<Delivery, Start> starts = new LinkedHashMap<>();
+
+    OverlapInvariant(WorkContext context) {
+        this.cluster = context.cluster();
+        this.counts = context.counts();
+    }
+
+    /** Call it whenever all clients have read what the brokers have sent. */
+    void check(List<WorkClient> clients) {
+        Map<Delivery, Start> earlier = starts;
+        starts = new LinkedHashMap<>();
+        Map<Place, List<Delivery>> places = new HashMap<>();
+        for (WorkClient worker : clients) {
+            worker.forEachInProgress((tag, job) -> {
+                Delivery delivery = new Delivery(worker, tag, job);
+                Start start = earlier.get(delivery);
+                starts.put(delivery, start == null ? now() : start);
+                List<Delivery> others =
+                        places.computeIfAbsent(new Place(worker.queue(), job.key), place -> new ArrayList<>(1));
+                for (Delivery other : others) {
+                    if (other.worker != worker && (start == null || !earlier.containsKey(other))) {
+                        checkOverlap(other, delivery);
+                    }
+                }
+                others.add(delivery);
+            });
+        }
+    }
+
+    private Start now() {
+        long millis = cluster.nowMillis();
+        return new Start(
+                millis,
+                cluster.nodes().stream()
+                        .filter(node -> cluster.wasDownSince(node, millis - ReplicatedCluster.TICK_MILLIS))
+                        .toList());
+    }
+
+    private void checkOverlap(Delivery one, Delivery other) {
+        QueueRecord queue = WorkNodes.record(one.worker.node, one.worker.queue());
+        if (queue == null || !queue.settings().quorum() || queue.name().equals(WorkLedger.DEAD_LETTERS)) {
+            return;
+        } else if (!mayOverlap(one, other) && !mayOverlap(other, one)) {
+            throw new AssertionError(
+                    "a key of " + queue.name() + " is with two workers: " + describe(one) + ", and " + describe(other));
+        }
+        counts.add("overlaps with a node that was declared down");
+    }
+
+    private boolean mayOverlap(Delivery first, Delivery second) {
+        Start start = starts.get(first);
+        return start.millis <= starts.get(second).millis
+                && (start.down.contains(first.worker.node)
+                        || cluster.wasDownSince(first.worker.node, start.millis)
+                        || start.down.contains(second.worker.node));
+    }
+
+    private String describe(Delivery delivery) {
+        return "client " + delivery.worker.id + " on " + delivery.worker.node.name() + " has had " + delivery.job
+                + " since " + starts.get(delivery).millis + " ms";
+    }
+}
