@@ -3,6 +3,7 @@ package io.jumpmq.amqp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.value.LongString;
 import io.netty.buffer.Unpooled;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -83,6 +84,35 @@ public final class EncodedProperties {
             LAST_DECODED.set(new WeakReference<>(last));
         }
         return last.headers;
+    }
+
+    /**
+     * One header, whose name must be ASCII; null if it is absent or void. It decodes no other header, unless a nested one
+     * precedes this one, or this one is neither a string nor a 64-bit integer.
+     */
+    public static @Nullable Object header(byte[] properties, String name) {
+        if (!has(properties, PropertiesCodec.HEADERS)) {
+            return null;
+        }
+        byte[] wanted = name.getBytes(UTF_8);
+        int table = at(properties, PropertiesCodec.HEADERS);
+        int end = afterBlock(properties, table);
+        int entry = table + Integer.BYTES;
+        while (entry < end) {
+            int type = entry + 1 + Byte.toUnsignedInt(properties[entry]);
+            int next = afterPlainValue(properties, type);
+            if (next < 0) {
+                return headers(properties).get(name);
+            } else if (Arrays.equals(properties, entry + 1, type, wanted, 0, wanted.length)) {
+                return switch (properties[type]) {
+                    case 'l' -> Long.valueOf(ByteBuffer.wrap(properties).getLong(type + 1));
+                    case 'S' -> new LongString(Arrays.copyOfRange(properties, type + 1 + Integer.BYTES, next));
+                    default -> headers(properties).get(name);
+                };
+            }
+            entry = next;
+        }
+        return null;
     }
 
     private static FieldTable decodeHeaders(byte[] properties) {

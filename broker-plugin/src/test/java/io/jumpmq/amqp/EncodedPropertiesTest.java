@@ -3,15 +3,20 @@ package io.jumpmq.amqp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.simulation.Seeds;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import io.netty.buffer.Unpooled;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EncodedPropertiesTest {
@@ -45,6 +50,28 @@ class EncodedPropertiesTest {
         assertThat(EncodedProperties.priority(alone(null, 255, null))).isEqualTo(255);
         assertThat(EncodedProperties.expirationMillis(alone(null, null, "60000")))
                 .isEqualTo(60_000);
+    }
+
+    static LongStream seeds() {
+        return Seeds.from(1, 200).stream();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void oneHeaderIsTheSameAsInTheWholeTable(long seed) {
+        FieldTable table =
+                FieldTable.read(Unpooled.wrappedBuffer(new RandomTable(new SplittableRandom(seed)).encoded()));
+        byte[] properties = PropertiesCodec.encode(MessageProperties.NONE.with(table));
+        byte[] name = "x-name".getBytes(UTF_8);
+        byte[] number = EncodedProperties.withLongHeader(properties, name, seed);
+        byte[] text = EncodedProperties.withTextHeader(properties, name, name);
+        byte[] twice = EncodedProperties.withLongHeader(text, name, seed);
+        byte[] small = EncodedProperties.withHeaders(properties, table.with("x-name", 1));
+
+        for (byte[] encoded : List.of(NONE, properties, number, text, twice, small)) {
+            assertThat(EncodedProperties.header(encoded, "x-name"))
+                    .isEqualTo(EncodedProperties.headers(encoded).get("x-name"));
+        }
     }
 
     @Test

@@ -70,6 +70,11 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
+        public @Nullable Object brokerHeader(String name) {
+            return EncodedProperties.header(encoded(), name);
+        }
+
+        @Override
         public MessageProperties properties() {
             return PropertiesCodec.decode(encoded());
         }

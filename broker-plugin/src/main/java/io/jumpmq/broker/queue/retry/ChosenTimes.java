@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.value.FieldTable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the time that a consumer has chosen for a message's next delivery in a header of the message. So the log stores
@@ -58,11 +59,12 @@ public final class ChosenTimes {
 
     /** Whether a message's wait changes when the system clock is set, because this leader has not measured it. */
     static boolean followsSystemClock(QueueEntry entry, StoredTimes times) {
-        return times.isInherited(clockPosition(entry.message().header()));
+        MessageHeader header = entry.message().header();
+        return times.isInherited(clockPosition(header, header.brokerHeader(HEADER)));
     }
 
-    private static long clockPosition(MessageHeader header) {
-        String suffix = "/" + header.brokerHeader(HEADER);
+    private static long clockPosition(MessageHeader header, @Nullable Object storedTime) {
+        String suffix = "/" + storedTime;
         String text = String.valueOf(header.brokerHeader(CLOCK_HEADER));
         try {
             return text.endsWith(suffix)
@@ -91,7 +93,7 @@ public final class ChosenTimes {
 
     private static long of(MessageHeader header, long nowMillis, StoredTimes times) {
         long millis = header.brokerHeader(HEADER) instanceof Number stored
-                ? times.fromHeader(clockPosition(header), stored.longValue())
+                ? times.fromHeader(clockPosition(header, stored), stored.longValue())
                 : NONE;
         return millis > nowMillis ? millis : NONE;
     }
