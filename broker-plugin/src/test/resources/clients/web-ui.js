@@ -1602,6 +1602,35 @@ const scenarios = {
     await window.close();
   },
 
+  async skipFromOverview(browser) {
+    await api('PUT', ['queues', '/', 'jobs'], {durable: true, arguments: {'x-queue-type': 'elastic', 'x-hash-header': 'key'}});
+    for (const payload of ['hangs', 'waits']) {
+      await api('POST', ['exchanges', '/', 'amq.default', 'publish'], {properties: {headers: {key: HOSTILE}}, routing_key: 'jobs', payload, payload_encoding: 'string'});
+    }
+    const hex = Buffer.from(HOSTILE).toString('hex');
+    const first = async () => {
+      const answer = await fetch(`${base}api/queues/%2F/jobs/keys/first?hex=${hex}`, {
+        headers: {authorization: `Basic ${Buffer.from('guest:guest').toString('base64')}`},
+      });
+      return (await answer.json()).sequence;
+    };
+    const sequence = await first();
+    const row = {type: 'queue', vhost: '/', name: 'jobs', kind: 'behind', severity: 'warning', cause: HOSTILE, advice: HOSTILE, command: HOSTILE, permitted: true};
+    const window = await Window.open(browser);
+    const {page} = window;
+    window.expected.add(409);
+    await amend(page, /api\/problems\?/, {problems: [{...row, skip: {hex, sequence}}, {...row, name: 'hidden'}]});
+    await window.login();
+    await page.locator('.problems').getByRole('link', {name: 'hidden'}).waitFor();
+    await press(page, 'Skip the running message…'); // This fails if the other row has the button too.
+    await page.getByRole('dialog').getByText('hangs').waitFor();
+    await page.getByRole('dialog').getByRole('button', {name: 'Skip'}).click();
+    await page.getByRole('dialog').getByRole('button', {name: 'Drop'}).click();
+    await page.getByText('The message was dropped.').waitFor();
+    assert.strictEqual(BigInt(await first()), BigInt(sequence) + 1n);
+    await window.close();
+  },
+
   async manyStuckKeys(browser) {
     const window = await Window.open(browser);
     const {page} = window;

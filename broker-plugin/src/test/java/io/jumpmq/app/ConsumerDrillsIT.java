@@ -176,7 +176,7 @@ class ConsumerDrillsIT extends DrillScenario {
         assertThat(row.paste()).contains("key-0");
         hung.abort();
         jobs.work(node, Q, 10, hangsOnTheFirst);
-        paste(quoted(row.advice(), "queues skip").replace("QUEUE KEY", "work key-0") + " --uri=" + node.uri());
+        paste(row.advice().replaceFirst(".*\\((jumpmq queues skip [^)]*)\\).*", "$1") + " --uri=" + node.uri());
 
         finish(node, 1);
     }

@@ -336,6 +336,11 @@ class WebUiIT {
     }
 
     @Test
+    void skipsTheMessageThatARowNames() throws Exception {
+        play("skipFromOverview");
+    }
+
+    @Test
     void searchesPagesAndSelectsStuckKeys() throws Exception {
         Map<String, Object> retries = Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 3_600_000);
         try (JumpMq broker =

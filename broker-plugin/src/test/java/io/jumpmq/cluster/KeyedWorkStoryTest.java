@@ -153,6 +153,7 @@ class KeyedWorkStoryTest {
             WaitInvariants.LEAVES,
             WaitInvariants.LEAVES_AFTER_WAITING,
             WaitInvariants.IS_REPORTED,
+            WaitInvariants.IS_INHERITED,
             "late messages with the verdict behind",
             "short handlers",
             "handlers over 5 s",

@@ -15,6 +15,9 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.ring.hash.ElasticHash;
 import io.jumpmq.simulation.EventCounts;
@@ -58,11 +61,16 @@ import java.util.stream.Stream;
  * late, one review, and a second for the request that delays a key. The time starts again with a new leader, which does not
  * know when its messages arrived, and at the end of a delay that a worker has asked for. A stalled leader has time for
  * one review after it wakes. A queue that has just sent its last message may keep up for one tick.
+ *
+ * <p><b>A new leader does not say {@code keeps_up} about a message that it has inherited, before a consumer has finished one.</b>
+ * That holds from the moment at which it has recovered its log. A worker that postpones a message or backs off has
+ * finished that delivery.
  */
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";
     static final String LEAVES_AFTER_WAITING = "checks that a healthy key leaves, after 3 s";
     static final String IS_REPORTED = "checks that a late message is reported";
+    static final String IS_INHERITED = "checks that an inherited backlog is reported";
 
     private static final long BOUND_MILLIS = 10_000;
     private static final long LONG_WAIT_MILLIS = 3_000;
@@ -74,8 +82,18 @@ final class WaitInvariants {
     /** A tenant may always have this many lines, if the whole queue may. */
     static final int LEAST_LINES = 5;
 
-    /** A leader, and since when the story has seen it lead. */
-    private record Term(QueueLeader leader, long sinceMillis) {}
+    /**
+     * A leader, and since when and until when the story has seen it lead.
+     *
+     * @param inheritedMillis when the story last saw the previous leader, so that earlier jobs are inherited
+     */
+    private record Term(QueueLeader leader, long sinceMillis, long seenMillis, long inheritedMillis) {
+        Term followedBy(QueueLeader next, long nowMillis) {
+            return next == leader
+                    ? new Term(leader, sinceMillis, nowMillis, inheritedMillis)
+                    : new Term(next, nowMillis, nowMillis, seenMillis);
+        }
+    }
 
     private final WorkPlan plan;
     private final EventCounts counts;
@@ -298,10 +316,31 @@ final class WaitInvariants {
                     < ReplicatedCluster.TICK_MILLIS;
         }
 
+        /** The clients cannot know which deliveries are on their way, so the leader must have more ready messages than are new. */
+        private void checkInherited(Term term) {
+            QueueFigures figures = leader.figures();
+            QueueCounters counters = figures.counters();
+            StuckFigures stuck = leader.keys().figures();
+            long finished = counters.acknowledged() + counters.deliveredNoAck() + counters.gotNoAck();
+            boolean hasInherited = figures.ready() - stuck.parkedMessages() > counters.published()
+                    && waiting.waitingKeys.stream().anyMatch(key -> key.sinceMillis() < term.inheritedMillis);
+            if (hasInherited && finished == 0 && !waiting.hasDelaySince(term.inheritedMillis)) {
+                counts.add(IS_INHERITED);
+                assertThat(Objects.requireNonNull(leader.elasticFigures())
+                                .verdict()
+                                .kind())
+                        .as("the verdict on %s, whose new leader has finished no message: %s", queue.name(), figures)
+                        .isNotEqualTo(Verdict.Kind.KEEPS_UP);
+            }
+        }
+
         void checkVerdict() {
             Term term = terms.compute(
                     queue.name(),
-                    (name, last) -> last != null && last.leader == leader ? last : new Term(leader, nowMillis));
+                    (name, last) -> last == null
+                            ? new Term(leader, nowMillis, nowMillis, 0)
+                            : last.followedBy(leader, nowMillis));
+            checkInherited(term);
             WaitingJobs.Key oldest =
                     Collections.min(waiting.waitingKeys, Comparator.comparingLong(WaitingJobs.Key::sinceMillis));
             long waitedMillis = nowMillis - Math.max(oldest.sinceMillis(), term.sinceMillis);

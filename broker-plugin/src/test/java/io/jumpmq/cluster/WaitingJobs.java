@@ -69,6 +69,9 @@ final class WaitingJobs {
     private final Map<String, Key> keys = new HashMap<>();
     private long deliveredMillis;
 
+    /** When a worker last asked for a delay. */
+    private long delayedMillis = Long.MIN_VALUE;
+
     /** When each tenant last had a delivery that crashes its consumer. */
     private final Map<String, Long> fatalMillis = new HashMap<>();
 
@@ -111,6 +114,15 @@ final class WaitingJobs {
         if (job.fate == Job.Fate.FATAL) {
             fatalMillis.put(job.tenant(), nowMillis);
         }
+    }
+
+    void delaying(Job job, long millis, long nowMillis) {
+        key(job.key).delayedUntilMillis = nowMillis + millis;
+        delayedMillis = nowMillis;
+    }
+
+    boolean hasDelaySince(long sinceMillis) {
+        return delayedMillis >= sinceMillis;
     }
 
     /** Makes a postponed job ready again, unless it may have been delivered meanwhile. */

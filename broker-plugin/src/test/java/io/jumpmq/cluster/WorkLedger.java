@@ -131,7 +131,7 @@ final class WorkLedger {
 
     /** Records a request to deliver a job's key later. */
     void delaying(String queue, Job job, long millis) {
-        waiting(queue).key(job.key).delayedUntilMillis = clock.getAsLong() + millis;
+        waiting(queue).delaying(job, millis, clock.getAsLong());
     }
 
     /** Records that a postponement is confirmed, so that the job waits like any other once its time has come. */

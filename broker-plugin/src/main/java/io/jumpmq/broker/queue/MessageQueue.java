@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * call back into the queue while it is calling them.
  *
  * <p>Between two calls, either no message is ready, no consumer can take one, or the {@link DeliveryControl} allows none.
- * So a message that arrives at an idle consumer passes straight through.
+ * So a message that arrives at an idle consumer passes straight through. The exception is an elastic queue that restores
+ * its keys' waits in slices: its next {@link #tick} is then due at once.
  *
  * <p>The rules are those of RabbitMQ 3.10's classic queues, and a quorum queue's priorities are those of RabbitMQ 4.2.
  * It differs on purpose in three ways: an expired message is never delivered; a single active consumer's successor gets
@@ -623,7 +624,7 @@ public final class MessageQueue {
 
     /**
      * Whether a get must wait because the next message is paged out. If so, the message is loaded, and a call of {@link
-     * #loaded} follows. If not, {@link #get} returns the message now, or there is none.
+     * #loaded} follows. It is also true between two slices of work, and a {@link #tick} then follows. If not, {@link #get} returns the message now, or there is none.
      *
      * @param accumulates whether the caller may keep any number of fetched messages unsettled; then the load waits
      *     until memory can be reserved
@@ -636,7 +637,7 @@ public final class MessageQueue {
         return awaits;
     }
 
-    /** Whether a load of the next message is in flight. */
+    /** Whether a load of the next message is in flight, or the search for it continues at the next tick. */
     public boolean isLoading() {
         return feed.isLoading();
     }

@@ -171,7 +171,9 @@ final class RingQueueMeter {
                 null,
                 obstacle == Obstacle.GATE || obstacle == Obstacle.QUEUE,
                 trend.isShrinking(nowMillis) && stillSinceMillis > nowMillis - LATE_MILLIS,
-                false);
+                false,
+                null,
+                null);
     }
 
     /** The ring's own statistics are on the publishers' nodes, and describe all past traffic instead of this backlog. */

@@ -8,6 +8,7 @@ import { pauseAfterAsking } from "./pause.js";
 import { moveLateMessages, retire } from "./ring-retirements.js";
 import { exchangeHref, href } from "./routes.js";
 import { problemBadge, problemName } from "./states.js";
+import { KeyActions } from "./stuck-actions.js";
 
 const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failures"]);
 
@@ -50,6 +51,11 @@ function remedy(view, row) {
             return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "max_unacked"));
         case "tenant_failing":
             return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "rate"));
+        case "behind":
+        case "hanging":
+        case "limited":
+        case "recovering":
+            return row.skip !== undefined && actionButton("Skip the running message…", () => new KeyActions(view, row.vhost, row.name, () => {}).skip(row.skip));
         case "dropping":
         case "dead_lettering":
             return actionButton("Pause the queue…", () => pauseAfterAsking(view, row.vhost, row.name));

@@ -3,7 +3,8 @@ package io.jumpmq.broker.queue;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import java.util.SplittableRandom;
 
-/** Draws an elastic queue's internal limits for a story, so that the code beyond each limit runs in some of its seeds. */
+/** Draws an elastic queue's internal limits for a story, so that the code beyond each limit runs in some of its seeds. A small load also makes the
+ * slice of {@link Capacities#restoredKeys} a single key. */
 public final class DrawnCapacities {
     private DrawnCapacities() {}
 

@@ -143,6 +143,9 @@ public interface Backlog {
 
     default void unpark(long keyId) {}
 
+    /** Notes that a key was parked for a wait that only its message has recorded, when that message was about to leave. */
+    default void waitRestored(QueueEntry entry) {}
+
     /**
      * Notes that a key's delay has ended at this time, so that its first message has waited only since then.
      *
@@ -211,8 +214,8 @@ public interface Backlog {
     void pageOut(long keepBytes);
 
     /**
-     * Allows another attempt to load paged-out messages. The last attempt could not reserve memory, and some has been
-     * released since.
+     * Called at each tick. It allows another attempt to load paged-out messages, because memory may have been released,
+     * and lets work that runs in slices continue.
      */
     void resume();
 

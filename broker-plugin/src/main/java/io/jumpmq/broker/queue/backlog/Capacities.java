@@ -23,4 +23,12 @@ public record Capacities(
         int loadMessages) {
     public static final Capacities DEFAULT =
             new Capacities(100_000, 65_535, 16_384, 4_096, 1_024, 64, Pager.MAX_LOAD_MESSAGES);
+
+    /** Parking a key costs far more than loading its message, so the keys of one load are spread over this many turns. */
+    private static final int SLICES_PER_LOAD = 16;
+
+    /** How many keys get their waits back in one turn of the loop, after a restart, a failover or a change of the key. */
+    public int restoredKeys() {
+        return Math.max(1, loadMessages / SLICES_PER_LOAD);
+    }
 }

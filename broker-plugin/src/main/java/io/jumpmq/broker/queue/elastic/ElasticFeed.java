@@ -51,6 +51,7 @@ public final class ElasticFeed implements Feed {
     private final DeliveryRule rule;
     private final ClaimedBuckets claimed;
     private final EarlierMessages earlier;
+    private final InheritedBacklog inherited;
     private final Consumers consumers;
     private final UnackedMessages unacked;
     private final DeadLettering deadLetters;
@@ -77,6 +78,7 @@ public final class ElasticFeed implements Feed {
         this.rule = ready.parts().rule();
         this.claimed = new ClaimedBuckets(buckets, consumers.control());
         this.earlier = ready.parts().earlier();
+        this.inherited = ready.parts().inherited();
         this.consumers = consumers;
         this.unacked = unacked;
         this.deadLetters = deadLetters;
@@ -164,6 +166,8 @@ public final class ElasticFeed implements Feed {
     public long nextDeadline() {
         if (isClosed) {
             return QueueEntry.NEVER;
+        } else if (inherited.isSliceOver()) {
+            return 0;
         }
         // The node does not tell a queue when another queue's keys have released memory.
         long retryMillis =
@@ -225,7 +229,7 @@ public final class ElasticFeed implements Feed {
             while (serveNext(deliveries, nowMillis)) {
                 dropExpired(nowMillis);
             }
-        } while (buckets.restraints().releaseOne(nowMillis));
+        } while (!inherited.isSliceOver() && buckets.restraints().releaseOne(nowMillis));
         ready.parts().paging().packParkedKeys();
         startLoad();
         consumers.endWaits(this);
@@ -239,20 +243,22 @@ public final class ElasticFeed implements Feed {
 
     /**
      * Delivers what the next owner can take, or one message if the owners must take turns. Returns false if there is none,
-     * or the queue may deliver nothing now.
+     * the queue may deliver nothing now, or its slice of work is over.
      *
      * <p>If the consumers share a limited number of unsettled deliveries, the one with the fewest buffered ones goes first,
      * because otherwise the slowest would collect them all.
      */
     private boolean serveNext(Deliveries deliveries, long nowMillis) {
-        Owner owner = turns.awake().next(consumers.control().limitsUnsettled());
+        Owner owner = inherited.isSliceOver()
+                ? null
+                : turns.awake().next(consumers.control().limitsUnsettled());
         if (owner == null) {
             return false;
         }
         QueueConsumer consumer = members.withCapacity(owner);
         boolean hasDelivered = false;
         for (; consumer != null && owner.hasInMemory(); consumer = members.withCapacity(owner)) {
-            if (hasDelivered && consumers.control().isRestricted()) {
+            if (inherited.isSliceOver() || (hasDelivered && consumers.control().isRestricted())) {
                 break;
             }
             ElasticMember taker = Objects.requireNonNull(ElasticMember.of(consumer));
@@ -277,11 +283,13 @@ public final class ElasticFeed implements Feed {
         if (consumer != null && !owner.hasInMemory() && !turns.pool().hasInMemory()) {
             owner.hadRoom();
         }
-        if (hasDelivered || consumer != null) {
+        boolean canTakeMore = consumer != null && owner.hasInMemory();
+        // A load between two slices would be small, and so cost more for each message.
+        if ((hasDelivered || consumer != null) && !(canTakeMore && inherited.isSliceOver())) {
             loads.supply(owner);
             loads.supply(turns.pool());
         }
-        turns.awake().served(owner, consumer != null && owner.hasInMemory());
+        turns.awake().served(owner, canTakeMore);
         return true;
     }
 
@@ -313,7 +321,9 @@ public final class ElasticFeed implements Feed {
     @Override
     public boolean isLoadingFor(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);
-        if (members.awaitsNumbers(consumer) || members.roster().hasPendingChange()) {
+        if (inherited.isSliceOver()
+                || members.awaitsNumbers(consumer)
+                || members.roster().hasPendingChange()) {
             return true;
         }
         return loads.isInFlight()
@@ -329,7 +339,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public @Nullable QueueEntry fetch(Recipient recipient, long nowMillis) {
         ready.setTime(nowMillis);
-        MessageLine line = nextToFetch(recipient, nowMillis);
+        MessageLine line = inherited.isSliceOver() ? null : nextToFetch(recipient, nowMillis);
         if (line == null || line.head() == null) {
             return null;
         }
@@ -340,6 +350,9 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public boolean awaitsLoad(boolean accumulates, long nowMillis) {
+        if (inherited.isSliceOver()) {
+            return true;
+        }
         MessageLine line =
                 nextToFetch(consumers.control().recipientOf(Recipient.MOVE), nowMillis); // Any get may follow.
         if (line == null && buckets.unsorted().maySort()) {
@@ -373,7 +386,7 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public boolean isLoading() {
-        return loads.isInFlight();
+        return loads.isInFlight() || inherited.isSliceOver();
     }
 
     // Tracking the holder of each bucket.
@@ -422,6 +435,7 @@ public final class ElasticFeed implements Feed {
     public void finished(QueueEntry entry, long nowMillis) {
         members.windows().finished((BucketEntry) entry, nowMillis);
         lag.meter().finished(entry, nowMillis);
+        inherited.finished(entry.position());
     }
 
     @Override
@@ -440,6 +454,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public void sent(QueueEntry entry, @Nullable QueueConsumer consumer) {
         lag.meter().sent(entry, consumer);
+        inherited.finished(entry.position());
     }
 
     @Override
@@ -488,5 +503,6 @@ public final class ElasticFeed implements Feed {
     @Override
     public void close() {
         isClosed = true;
+        inherited.beginSlice(); // No get may wait for a tick that never comes.
     }
 }

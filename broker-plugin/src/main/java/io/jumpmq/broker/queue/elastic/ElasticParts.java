@@ -35,4 +35,5 @@ record ElasticParts(
         LagControl lag,
         ConsumerReview review,
         @Nullable TenantSurvey survey,
-        EarlierMessages earlier) {}
+        EarlierMessages earlier,
+        InheritedBacklog inherited) {}

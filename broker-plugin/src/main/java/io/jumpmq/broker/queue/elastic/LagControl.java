@@ -117,6 +117,15 @@ public final class LagControl {
         troubleSinceMillis = replaced.troubleSinceMillis;
     }
 
+    /** Says that the queue loads the backlog that it has just recovered, until the first review finds out more. */
+    void recovered(long nowMillis) {
+        LateMessage unread = lateMessages.atStart(nowMillis);
+        if (unread != null && status.verdict.kind() == Kind.KEEPS_UP) {
+            troubleSinceMillis = nowMillis;
+            status = new Status(status.verdict.with(unread), status.pause, status.outage, false);
+        }
+    }
+
     LagMeter meter() {
         return meter;
     }
@@ -180,7 +189,7 @@ public final class LagControl {
         }
         Verdict verdict =
                 kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
-        LateMessage late = lateMessages.find(unacked, nowMillis);
+        LateMessage late = lateMessages.find(unacked, verdict, nowMillis);
         boolean hasOldMessages = arrivals.ageMillis(oldestReady, nowMillis) >= LateMessage.LATE_MILLIS;
         status = new Status(
                 late == null ? verdict : verdict.with(late),

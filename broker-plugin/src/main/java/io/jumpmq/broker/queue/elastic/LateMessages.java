@@ -11,10 +11,12 @@ import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.lines.MessageLine;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
+import io.jumpmq.broker.queue.elastic.paging.BucketLoads;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.retry.KeyState;
 import io.jumpmq.broker.queue.stats.BacklogTrend;
+import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -24,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LateMessages {
     private static final long STANDSTILL_MILLIS = 60_000;
+
+    /** A delivery that is younger than this is no suspect for a wait of {@link LateMessage#LATE_MILLIS}. */
+    private static final long SUSPECT_MILLIS = 10_000;
 
     private record Candidate(MessageLine line, Verdict.Age age, Obstacle obstacle, boolean isRequested) {
         /** Whether operators know of its cause anyway, so that it must hide no other wait. */
@@ -59,6 +65,8 @@ final class LateMessages {
     private final MessageKeys keys;
     private final MessageLog log;
     private final IntSupplier backlog;
+    private final InheritedBacklog inherited;
+    private final BucketLoads loads;
     private final boolean hasTenants;
     private final BacklogTrend trend = new BacklogTrend();
 
@@ -83,7 +91,9 @@ final class LateMessages {
             ArrivalTimes arrivals,
             MessageKeys keys,
             MessageLog log,
-            IntSupplier backlog) {
+            IntSupplier backlog,
+            InheritedBacklog inherited,
+            BucketLoads loads) {
         this.buckets = buckets;
         this.members = members;
         this.rule = rule;
@@ -92,18 +102,39 @@ final class LateMessages {
         this.keys = keys;
         this.log = log;
         this.backlog = backlog;
+        this.inherited = inherited;
+        this.loads = loads;
         this.hasTenants = members.roster().hasTenants();
     }
 
-    /** Null if no message is late. To be called every few seconds. */
-    @Nullable LateMessage find(UnackedMessages unacked, long nowMillis) {
+    /** Stands for a backlog of unknown age that the queue has not begun to read; null if there is none. */
+    @Nullable LateMessage atStart(long nowMillis) {
+        return hasUnmeasuredBacklog()
+                ? LateMessage.whileLoading(arrivals.age(buckets.firstUnparkedPosition(), nowMillis), progress())
+                : null;
+    }
+
+    /**
+     * Null if no message is late. To be called every few seconds.
+     *
+     * @param verdict what the queue would say otherwise
+     */
+    @Nullable LateMessage find(UnackedMessages unacked, Verdict verdict, long nowMillis) {
         sample(nowMillis);
-        boolean mayBeLate = arrivals.ageMillis(buckets.firstUnparkedPosition(), nowMillis) >= LateMessage.LATE_MILLIS;
-        Candidate late = mayBeLate ? new Search(unacked, LateMessage.LATE_MILLIS, nowMillis).run() : null;
+        Verdict.Age oldest = arrivals.age(buckets.firstUnparkedPosition(), nowMillis);
+        if (isLoading(nowMillis)) {
+            return LateMessage.whileLoading(oldest, progress());
+        }
+        Predicate<Verdict.Age> isOld = age -> age.millis() >= LateMessage.LATE_MILLIS;
+        Candidate late = isOld.test(oldest) ? new Search(unacked, isOld, nowMillis).run() : null;
         // Messages that expire or are dropped never grow old, so the time without any delivery counts as their wait.
         long unservedMillis = nowMillis - Math.min(unservedSinceMillis, nowMillis);
         if (late == null && unservedMillis >= LateMessage.LATE_MILLIS) {
-            late = new Search(unacked, 0, nowMillis).run();
+            late = new Search(unacked, age -> true, nowMillis).run();
+        }
+        // The earlier leader may have found these messages late.
+        if (late == null && hasUnmeasuredBacklog() && verdict.namesNoCause()) {
+            late = new Search(unacked, Verdict.Age::isSinceStart, nowMillis).run();
         }
         if (late == null) {
             name = new Name(-1, null, null);
@@ -113,28 +144,63 @@ final class LateMessages {
         boolean isStandstill = !late.isRequested
                 && Math.max(late.age.millis(), unservedMillis) >= STANDSTILL_MILLIS
                 && idleSinceMillis <= nowMillis - STANDSTILL_MILLIS;
+        QueueEntry awaited = awaitedDelivery(late, unacked);
         return new LateMessage(
                 late.age,
                 name.key,
                 name.tenant,
                 late.obstacle,
-                late.obstacle == Obstacle.ORDER ? awaitedKey(late.line, unacked) : null,
+                awaited != null && late.obstacle == Obstacle.ORDER ? shortKeyOf(awaited.message()) : null,
                 late.isRequested,
                 trend.isShrinking(nowMillis) && unservedMillis < LateMessage.LATE_MILLIS,
-                isStandstill);
+                isStandstill,
+                awaited != null && awaited.unsettledMillis(nowMillis) >= SUSPECT_MILLIS && !awaited.relayed()
+                        ? new HungMessage(keys.bytesOf(awaited.message()), awaited.position())
+                        : null,
+                null);
     }
 
-    /** The key of the oldest unsettled delivery in the line's bucket. A delivery of the message's own key goes first. */
-    private byte @Nullable [] awaitedKey(MessageLine line, UnackedMessages unacked) {
-        List<byte[]> running = unacked.entries()
+    private boolean hasUnmeasuredBacklog() {
+        return inherited.isUnmeasured() && inherited.includes(buckets.firstUnparkedPosition());
+    }
+
+    /** Whether a consumer has room, while the queue works through inherited messages whose keys turn out to wait. */
+    private boolean isLoading(long nowMillis) {
+        return inherited.hasRestoredLately(nowMillis)
+                && inherited.includes(buckets.firstUnparkedPosition())
+                && (inherited.isSliceOver() || loads.isInFlight())
+                && members.present().stream().anyMatch(members::hasRoom);
+    }
+
+    private LateMessage.Loading progress() {
+        return new LateMessage.Loading(inherited.restoredKeys(), backlog.getAsInt());
+    }
+
+    /** The one unsettled delivery that keeps a message; null if there is none, or any of several could let it go. */
+    private @Nullable QueueEntry awaitedDelivery(Candidate late, UnackedMessages unacked) {
+        if (late.obstacle == Obstacle.ORDER) {
+            return oldestInBucket(late.line, unacked);
+        }
+        boolean needsRoom = late.obstacle == Obstacle.CONSUMER || late.obstacle == Obstacle.QUEUE;
+        return needsRoom && unacked.count() == 1 ? unacked.entries().findAny().orElse(null) : null;
+    }
+
+    /** The oldest unsettled delivery in the line's bucket. A delivery of the message's own key goes first. */
+    private @Nullable QueueEntry oldestInBucket(MessageLine line, UnackedMessages unacked) {
+        List<QueueEntry> running = unacked.entries()
                 .filter(entry -> entry instanceof BucketEntry held
                         && held.bucket() == line.shared().bucket().number())
                 .sorted(Comparator.comparingLong(QueueEntry::position))
-                .map(entry -> KeyState.shortened(keys.bytesOf(entry.message())))
                 .toList();
-        return running.stream().anyMatch(key -> Arrays.equals(key, name.key))
-                ? name.key
-                : running.stream().findFirst().orElse(null);
+        return running.stream()
+                .filter(entry -> Arrays.equals(shortKeyOf(entry.message()), name.key))
+                .findFirst()
+                .or(() -> running.stream().findFirst())
+                .orElse(null);
+    }
+
+    private byte[] shortKeyOf(Message message) {
+        return KeyState.shortened(keys.bytesOf(message));
     }
 
     private void sample(long nowMillis) {
@@ -155,13 +221,13 @@ final class LateMessages {
     /** One search for the late message. */
     private final class Search {
         private final Set<QueueConsumer> extended;
-        private final long minAgeMillis;
+        private final Predicate<Verdict.Age> isLate;
         private final long nowMillis;
         private @Nullable Candidate best;
 
-        Search(UnackedMessages unacked, long minAgeMillis, long nowMillis) {
+        Search(UnackedMessages unacked, Predicate<Verdict.Age> isLate, long nowMillis) {
             this.extended = unacked.extendedConsumers();
-            this.minAgeMillis = minAgeMillis;
+            this.isLate = isLate;
             this.nowMillis = nowMillis;
         }
 
@@ -182,10 +248,10 @@ final class LateMessages {
         /** Returns whether the tenant's lines with newer messages can still have a better candidate. */
         private boolean consider(MessageLine line) {
             if ((best != null && !best.isKnown() && best.line.headPosition() < line.headPosition())
-                    || arrivals.ageMillis(line.headPosition(), nowMillis) < minAgeMillis) {
+                    || !isLate.test(arrivals.age(line.headPosition(), nowMillis))) {
                 return false;
             }
-            Candidate candidate = candidateOf(line, minAgeMillis, extended, nowMillis);
+            Candidate candidate = candidateOf(line, isLate, extended, nowMillis);
             if (candidate != null && candidate.goesBefore(best)) {
                 best = candidate;
             }
@@ -193,14 +259,14 @@ final class LateMessages {
         }
     }
 
-    /** Null unless the line's first message has waited this long. */
+    /** Null unless the line's first message has an age that counts as late. */
     private @Nullable Candidate candidateOf(
-            MessageLine line, long minAgeMillis, Set<QueueConsumer> extended, long nowMillis) {
+            MessageLine line, Predicate<Verdict.Age> isLate, Set<QueueConsumer> extended, long nowMillis) {
         Verdict.Age age = arrivals.age(line.headPosition(), nowMillis);
         if (line.delayedUntilMillis() > nowMillis - age.millis()) {
             age = new Verdict.Age(nowMillis - line.delayedUntilMillis(), false);
         }
-        if (age.millis() < minAgeMillis) {
+        if (!isLate.test(age)) {
             return null;
         }
         Obstacle obstacle = rule.waitOf(line, nowMillis);
@@ -243,7 +309,6 @@ final class LateMessages {
     }
 
     private Name nameOf(long position, Message message) {
-        return new Name(
-                position, KeyState.shortened(keys.bytesOf(message)), hasTenants ? keys.tenantOf(message) : null);
+        return new Name(position, shortKeyOf(message), hasTenants ? keys.tenantOf(message) : null);
     }
 }

@@ -98,6 +98,23 @@ final class KeyTable implements Suspects.Turns {
         return state;
     }
 
+    /**
+     * As {@link #failing}, before a call of {@link #postpone}. A new key is not stuck even meanwhile, because other threads
+     * would report that.
+     */
+    KeyState postponing(QueueEntry entry, long nowMillis) {
+        long id = idOf(entry);
+        if (find(id) != null) {
+            return failing(entry, nowMillis);
+        }
+        KeyState state = new KeyState(id, ready.keyOf(entry.message()), nowMillis);
+        state.tenant = ready.tenantOf(entry);
+        state.follow(entry.position());
+        state.isPostponed = true;
+        states.add(state);
+        return state;
+    }
+
     /** The key whose failing message this is; null if there is none. */
     @Nullable KeyState failureOf(QueueEntry entry) {
         KeyState state = states.isEmpty() ? null : find(idOf(entry));

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.stats;
 
 /**
- * A redelivered message on which its consumer hangs.
+ * A message on which its consumer seems to hang, as a skip must name it.
  *
  * @param key the message's key in full. The caller must not change it
  */

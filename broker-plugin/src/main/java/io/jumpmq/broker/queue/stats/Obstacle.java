@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** What keeps a ready message of an elastic queue from leaving. If several things do, the first applies. */
 public enum Obstacle {
-    /** It has not been read from the log since a restart or a change, so its bucket is not known. */
+    /** It has not been read from the log since a restart or a change, so its bucket or its wait is not known. */
     SORTING,
 
     /** Its tenant is paused, limited, or held back for an outage or a trial. */

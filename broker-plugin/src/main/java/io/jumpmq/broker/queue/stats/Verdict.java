@@ -61,7 +61,7 @@ public record Verdict(
         /** No message has waited too long, and the queue knows of no other trouble. */
         KEEPS_UP,
 
-        /** A message has waited too long, and no other verdict explains that. */
+        /** A message has waited too long, or may have under an earlier leader, and no other verdict explains that. */
         BEHIND,
 
         /** One bucket receives more work than its member can do, or still has a backlog from such a period. */
@@ -125,21 +125,33 @@ public record Verdict(
 
     /**
      * This verdict for a queue that has a late message. It stays if it may explain the wait. A verdict on lag does not explain
-     * a standstill, unless its member has stopped acknowledging.
+     * a standstill, unless its member has stopped acknowledging. Nor does it explain a wait for the queue to load.
      */
     public Verdict with(LateMessage message) {
         boolean explains = switch (kind) {
             case KEEPS_UP -> false;
-            case BUSY_MEMBER -> missesTurns() && !message.isStandstill(); // Otherwise it names no cause.
+            case BUSY_MEMBER -> missesTurns() && !message.isStandstill() && message.loading() == null;
             case STUCK_KEYS -> message.waitsFor() == Obstacle.ORDER;
-            case NEEDS_CONSUMERS -> !message.isStandstill() && message.waitsFor() != Obstacle.DISK;
+            case NEEDS_CONSUMERS ->
+                !message.isStandstill() && message.loading() == null && message.waitsFor() != Obstacle.DISK;
             case PAUSED, OUTAGE, NO_CONSUMERS -> true;
+            case HOT_KEY, NO_KEY, SLOW_MEMBER -> (!message.isStandstill() && message.loading() == null) || isStall();
             default -> !message.isStandstill() || isStall();
         };
         return explains
                 ? new Verdict(
                         kind, neededConsumers, lag, member, bucket, prefetched, failedShare, stalledMembers, message)
                 : new Verdict(Kind.BEHIND, neededConsumers, message.age(), null, -1, 0, 0, 0, message);
+    }
+
+    /** Whether any late message would turn it into {@link Kind#BEHIND}. */
+    public boolean namesNoCause() {
+        return kind == Kind.KEEPS_UP || (kind == Kind.BUSY_MEMBER && !missesTurns());
+    }
+
+    /** Whether the queue is behind only because it is reading an inherited backlog, or has not yet seen that move. */
+    public boolean isStarting() {
+        return kind == Kind.BEHIND && late != null && (late.loading() != null || late.isPresumed());
     }
 
     /** As {@link #prefetched}, but 0 if the consumer has a prefetch limit. */

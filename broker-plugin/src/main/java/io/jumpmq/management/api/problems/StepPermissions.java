@@ -29,6 +29,10 @@ final class StepPermissions {
         if (NodeProblems.CLUSTER_STATUS.equals(row.get("command")) && !call.isMonitor()) {
             missing = "the tag monitoring";
         }
+        if (row.containsKey(Problem.SKIP)
+                && !missing(Needs.CHANGE_QUEUE, row, call).isEmpty()) {
+            marked.remove(Problem.SKIP);
+        }
         marked.put("permitted", missing.isEmpty());
         if (!missing.isEmpty()) {
             marked.put("advice", row.get("advice") + " You lack " + missing + " for this step.");

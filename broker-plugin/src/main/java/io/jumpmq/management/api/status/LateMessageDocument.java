@@ -1,10 +1,12 @@
 package io.jumpmq.management.api.status;
 
 import io.jumpmq.broker.queue.settings.Balance;
+import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.api.common.KeyFields;
+import io.jumpmq.management.api.common.NextCommand;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,11 +20,6 @@ public final class LateMessageDocument {
     /** A longer key is cut in a sentence. The document has all of it. */
     private static final int MAX_QUOTED = 80;
 
-    /** An extended delivery is never listed as stuck, so the operator takes its key from the running ones. */
-    private static final String HANG_ADVICE = "If a job hangs, restart its consumer once, by force if it waits for that"
-            + " job. If the hang returns, a message causes it: skip that message with 'jumpmq queues skip QUEUE KEY'."
-            + " A consumer with one handler then needs another restart.";
-
     private LateMessageDocument() {}
 
     /**
@@ -34,8 +31,20 @@ public final class LateMessageDocument {
         LateMessage late = verdict.late();
         document.put("late_message", late == null ? null : of(late, showsNames));
         if (late != null) {
-            document.put("summary", document.get("summary") + " " + sentence(late, showsNames));
+            document.put(
+                    "summary",
+                    VerdictDocument.sentences(String.valueOf(document.get("summary")), sentence(late, showsNames)));
         }
+    }
+
+    /** The summary of the verdict {@code behind}. */
+    static String summary(LateMessage late) {
+        if (late.loading() != null) {
+            return "The queue is loading its backlog.";
+        } else if (late.isPresumed()) {
+            return "The queue has not yet seen its backlog move.";
+        }
+        return "The queue is behind" + (late.isShrinking() ? ", and its backlog shrinks." : ".");
     }
 
     static Map<String, @Nullable Object> of(LateMessage late, boolean showsNames) {
@@ -54,6 +63,11 @@ public final class LateMessageDocument {
     }
 
     static String sentence(LateMessage late, boolean showsNames) {
+        LateMessage.Loading loading = late.loading();
+        if (loading != null) {
+            return "It has found " + Problem.counted(loading.waitingKeys(), "postponed or failing key")
+                    + ", and has up to " + Problem.counted(loading.unreadMessages(), "message") + " left to read.";
+        }
         byte[] key = showsNames ? late.key() : null;
         String tenant = showsNames ? late.tenant() : null;
         return "The oldest waiting message" + (key == null ? "" : ", of the key " + quoted(key))
@@ -102,8 +116,16 @@ public final class LateMessageDocument {
                 };
     }
 
-    /** What the operator should do about a late message. */
-    static String remedy(LateMessage late, Balance balance) {
+    /**
+     * What the operator should do about a late message.
+     *
+     * @param skip the command that skips its suspect; null if it has none, or the user may not see keys
+     */
+    static String remedy(LateMessage late, Balance balance, @Nullable NextCommand skip) {
+        if (late.loading() != null) {
+            return "Wait: deliveries resume by themselves. A restart or another change of leader"
+                    + " would begin the loading again.";
+        }
         return switch (late.waitsFor()) {
             case SORTING, DISK -> DISK_ADVICE;
             case TENANT ->
@@ -112,20 +134,36 @@ public final class LateMessageDocument {
                         : "Check the service behind this tenant.";
             case GATE -> "Let the queues that have lost keys finish their older messages.";
             case MEMORY -> QueueProblems.KEY_MEMORY_ADVICE;
-            case ORDER -> "Find that delivery among the running ones. " + HANG_ADVICE;
+            case ORDER -> "Find that delivery among the running ones. " + hangAdvice(skip);
             case QUEUE ->
                 late.isRequested()
                         ? "Resume the queue or raise its limit, unless this wait is intended."
-                        : "Let the consumers finish their running deliveries. " + HANG_ADVICE;
+                        : "Let the consumers finish their running deliveries. " + hangAdvice(skip);
             case CONSUMER ->
                 "Add consumers or make them faster, and check the running deliveries."
                         + (balance.movesByLag()
                                 ? ""
                                 : " Set the policy key balance to auto, so that any consumer with room can take it.")
-                        + " " + HANG_ADVICE;
+                        + " " + hangAdvice(skip);
             case NONE ->
                 "If this lasts while consumers are idle, it is a fault of the broker: move the queue's leader, or restart its node.";
         };
+    }
+
+    /** The command is in parentheses, because its names may need quotes of their own. */
+    private static String hangAdvice(@Nullable NextCommand skip) {
+        return "If a job hangs, restart its consumer once, by force if it waits for that job. If the hang returns, a"
+                + " message causes it: skip that message "
+                + (skip == null ? "with 'jumpmq queues skip', by the key of its running delivery" : "(" + skip + ")")
+                + ". A consumer with one handler then needs another restart.";
+    }
+
+    /** The running job that the advice proposes to skip if it hangs again; null if there is none. */
+    static @Nullable HungMessage suspect(Verdict verdict) {
+        LateMessage late = verdict.late();
+        return late != null && decidesAdvice(verdict) && !(late.waitsFor() == Obstacle.QUEUE && late.isRequested())
+                ? late.suspect()
+                : null;
     }
 
     /** The {@code jumpmq queues} command that shows what the message waits for. */

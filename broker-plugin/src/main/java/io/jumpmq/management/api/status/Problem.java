@@ -20,6 +20,9 @@ public final class Problem {
     /** The field with a step's {@link Needs}. Only nodes see it, because {@code StepPermissions} replaces it. */
     public static final String NEEDS = "needs";
 
+    /** The field with the message that the advice proposes to skip. Only users who may skip it get the field. */
+    public static final String SKIP = "skip";
+
     private static final List<String> SEVERITIES =
             List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
 

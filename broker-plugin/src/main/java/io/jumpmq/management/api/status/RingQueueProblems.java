@@ -80,7 +80,7 @@ public final class RingQueueProblems {
                 ? problem.next(
                         (hang.deliveries() > 1 ? INTERRUPTED : "") + RESTART,
                         reading(hang.isHeld() ? "running" : "stuck"))
-                : problem.next(SKIP, showsKeys ? QueueProblems.skip(queue, again) : reading("stuck"));
+                : problem.next(SKIP, showsKeys ? QueueProblems.offerSkip(problem, queue, again) : reading("stuck"));
     }
 
     /** The row for a late message that no other row explains. */

@@ -118,7 +118,7 @@ public final class TenantDocuments {
 
     /** A tenant does not flood the queue if its backlog grows because another one has most handlers. */
     static @Nullable Backlog floodingTenant(Verdict verdict, TenantFigures tenants) {
-        Backlog flooding = OVERLOADS.contains(verdict.kind()) ? tenants.flooding() : null;
+        Backlog flooding = isOverloaded(verdict) ? tenants.flooding() : null;
         Occupation occupation = tenants.occupation();
         boolean isStarved = flooding != null
                 && occupation != null
@@ -126,11 +126,14 @@ public final class TenantDocuments {
         return isStarved ? null : flooding;
     }
 
+    /** A backlog that the leader has only just found, or is still reading, shows no overload. */
+    private static boolean isOverloaded(Verdict verdict) {
+        return OVERLOADS.contains(verdict.kind()) && !verdict.isStarting();
+    }
+
     /** Null unless the other tenants wait for consumers, and not for a pause or an outage. */
     static @Nullable Occupation occupation(Verdict verdict, TenantFigures tenants) {
-        return OVERLOADS.contains(verdict.kind()) || verdict.kind() == Verdict.Kind.SLOW_MEMBER
-                ? tenants.occupation()
-                : null;
+        return isOverloaded(verdict) || verdict.kind() == Verdict.Kind.SLOW_MEMBER ? tenants.occupation() : null;
     }
 
     static String sentence(Occupation occupation, boolean showsName) {

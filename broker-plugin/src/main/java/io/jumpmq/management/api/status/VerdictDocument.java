@@ -9,11 +9,13 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
+import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
+import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.management.api.connections.QueueClients;
 import io.jumpmq.management.node.Node;
 import java.time.Instant;
@@ -55,12 +57,19 @@ public final class VerdictDocument {
 
     private VerdictDocument() {}
 
-    public static Map<String, @Nullable Object> of(ElasticSnapshot now) {
+    /** @param showsNames whether the user may read the queue */
+    public static Map<String, @Nullable Object> of(ElasticSnapshot now, QueueRecord queue, boolean showsNames) {
+        HungMessage suspect =
+                showsNames ? LateMessageDocument.suspect(now.figures().verdict()) : null;
+        return of(now, suspect == null ? null : QueueProblems.skip(queue, suspect));
+    }
+
+    static Map<String, @Nullable Object> of(ElasticSnapshot now, @Nullable NextCommand skip) {
         Verdict verdict = now.figures().verdict();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("kind", verdict.kind().text());
         map.put("summary", summary(now.figures(), member(verdict, now), hotKey(verdict, now)));
-        map.put("advice", advice(now.figures(), now.load().balance()));
+        map.put("advice", advice(now.figures(), now.load().balance(), skip));
         map.put("needed_consumers", verdict.neededConsumers());
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
@@ -103,9 +112,7 @@ public final class VerdictDocument {
         Verdict verdict = figures.verdict();
         return switch (verdict.kind()) {
             case KEEPS_UP -> "The queue keeps up.";
-            case BEHIND ->
-                "The queue is behind"
-                        + (Objects.requireNonNull(verdict.late()).isShrinking() ? ", and its backlog shrinks." : ".");
+            case BEHIND -> LateMessageDocument.summary(Objects.requireNonNull(verdict.late()));
             case HOT_KEY -> hotKey + " is too hot for member " + member + ".";
             case NO_KEY ->
                 "The messages have no key, or the queue's name as their key, so member " + member
@@ -209,9 +216,9 @@ public final class VerdictDocument {
         return "A key in bucket " + verdict.bucket();
     }
 
-    private static String advice(ElasticFigures figures, Balance balance) {
+    private static String advice(ElasticFigures figures, Balance balance, @Nullable NextCommand skip) {
         Verdict verdict = figures.verdict();
-        String remedy = remedy(figures, balance);
+        String remedy = remedy(figures, balance, skip);
         return switch (verdict.kind()) {
             case KEEPS_UP -> remedy;
             case STUCK_KEYS -> sentences(remedy, "'jumpmq queues stuck' lists the stuck ones.");
@@ -227,12 +234,12 @@ public final class VerdictDocument {
         return Stream.of(sentences).filter(one -> !one.isEmpty()).collect(Collectors.joining(" "));
     }
 
-    /** What the operator should do, without naming a command. */
-    static String remedy(ElasticFigures figures, Balance balance) {
+    /** What the operator should do. See {@link LateMessageDocument#remedy} for the command. */
+    static String remedy(ElasticFigures figures, Balance balance, @Nullable NextCommand skip) {
         Verdict verdict = figures.verdict();
         return sentences(
                 LateMessageDocument.decidesAdvice(verdict)
-                        ? LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance)
+                        ? LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance, skip)
                         : "",
                 remedyForKind(figures, balance));
     }

@@ -19,7 +19,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LateMessageDocumentTest {
     private static LateMessage late(byte[] key, Obstacle obstacle, boolean isShrinking, boolean isStandstill) {
         return new LateMessage(
-                new Verdict.Age(45_000, false), key, "a\u202eb", obstacle, null, false, isShrinking, isStandstill);
+                new Verdict.Age(45_000, false),
+                key,
+                "a\u202eb",
+                obstacle,
+                null,
+                false,
+                isShrinking,
+                isStandstill,
+                null,
+                null);
     }
 
     @ParameterizedTest
@@ -39,6 +48,28 @@ class LateMessageDocumentTest {
         assertThat(hot.with(late).kind()).isEqualTo(Verdict.Kind.HOT_KEY);
         assertThat(hot.with(late(null, Obstacle.QUEUE, false, true)).kind()).isEqualTo(Verdict.Kind.BEHIND);
         assertThat(hot.withKind(Verdict.Kind.BUSY_MEMBER).with(late).kind()).isEqualTo(Verdict.Kind.BEHIND);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "BUSY_MEMBER, BEHIND",
+        "NEEDS_CONSUMERS, BEHIND",
+        "HOT_KEY, BEHIND",
+        "FREQUENT_FAILURES, FREQUENT_FAILURES"
+    })
+    void loadingReplacesAVerdictOnLag(Verdict.Kind measured, Verdict.Kind shown) {
+        LateMessage loading = LateMessage.whileLoading(Verdict.Age.NONE, new LateMessage.Loading(1, 1));
+
+        assertThat(Verdict.IDLE.withKind(measured).with(loading).kind()).isEqualTo(shown);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"29999, INFO", "30000, WARNING"})
+    void anInheritedMessageIsInformationUntilItHasWaitedForThisLeader(long millis, Severity severity) {
+        LateMessage inherited = new LateMessage(
+                new Verdict.Age(millis, true), null, null, Obstacle.CONSUMER, null, false, false, false, null, null);
+
+        assertThat(QueueProblems.severity(Verdict.IDLE.with(inherited), 2)).isEqualTo(severity);
     }
 
     @ParameterizedTest
@@ -64,8 +95,8 @@ class LateMessageDocumentTest {
     @ParameterizedTest
     @EnumSource(names = {"ORDER", "QUEUE", "CONSUMER"})
     void aWaitForARunningJobEndsWithASkipIfThatJobHangsAgain(Obstacle obstacle) {
-        assertThat(LateMessageDocument.remedy(late(null, obstacle, false, false), Balance.AUTO))
-                .contains("restart its consumer once", "'jumpmq queues skip QUEUE KEY'");
+        assertThat(LateMessageDocument.remedy(late(null, obstacle, false, false), Balance.AUTO, null))
+                .contains("restart its consumer once", "'jumpmq queues skip'");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api.status;
 
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
@@ -11,6 +12,7 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.Failures;
+import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.OutageFigures;
@@ -23,6 +25,7 @@ import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.broker.runtime.QueueRegistry;
+import io.jumpmq.management.api.common.Sequences;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import io.jumpmq.simulation.NodeStorage;
 import io.jumpmq.simulation.SimulatedNode;
@@ -36,6 +39,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -123,9 +127,23 @@ class QueueProblemsTest {
 
     private LateMessage late() {
         Obstacle obstacle = Obstacle.valueOf(facts.getOrDefault("late", "NONE"));
-        return is("late")
-                ? new LateMessage(AGE, null, null, obstacle, null, is("requested"), false, is("standstill"))
-                : null;
+        HungMessage suspect =
+                is("suspect") ? new HungMessage(facts.get("suspect").getBytes(UTF_8), 7) : null;
+        return is("loading")
+                ? LateMessage.whileLoading(AGE, new LateMessage.Loading(40_000, 160_000))
+                : is("late")
+                        ? new LateMessage(
+                                AGE,
+                                null,
+                                null,
+                                obstacle,
+                                null,
+                                is("requested"),
+                                false,
+                                is("standstill"),
+                                suspect,
+                                null)
+                        : null;
     }
 
     private ElasticFigures elasticFigures() {
@@ -167,8 +185,8 @@ class QueueProblemsTest {
         results.put("ringStatus", ringStatus());
     }
 
-    /** The kinds of the rows of a queue with these facts, or "none". The queue is elastic if it has a verdict. */
-    private String rows(String given) {
+    /** The rows of a queue with these facts. The queue is elastic if it has a verdict. */
+    private List<Map<String, Object>> documents(String given) {
         facts.clear();
         results.clear();
         for (String fact : given.split(" ", -1)) {
@@ -179,8 +197,13 @@ class QueueProblemsTest {
         QueueRecord queue = node.vhost().requireQueue((is("verdict") ? "elastic" : "classic") + role);
         QueueLeader leader = (QueueLeader) queue.port();
         replaceStatistics(leader);
-        var rows = new QueueProblems(node.vhost(), queue, leader, () -> true, node.nowMillis(), 0)
+        return new QueueProblems(node.vhost(), queue, leader, () -> !is("may-not-read"), node.nowMillis(), 0)
                 .rows(() -> is("unserved"));
+    }
+
+    /** Their kinds, or "none". */
+    private String rows(String given) {
+        var rows = documents(given);
         return rows.isEmpty()
                 ? "none"
                 : rows.stream().map(row -> (String) row.get("kind")).collect(Collectors.joining(" "));
@@ -204,6 +227,42 @@ class QueueProblemsTest {
             """)
     void aTenantsRowHidesOnlyAWaitThatItExplains(String given, String kinds) {
         assertThat(rows(given)).isEqualTo(kinds);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ORDER", "QUEUE", "CONSUMER"})
+    void theAdviceNamesTheJobToSkipOnlyToAUserWhoMayReadIt(Obstacle obstacle) {
+        String given = "verdict=BEHIND suspect=-it's<b>$(x) late=" + obstacle;
+        String sequence = Sequences.of(node.vhost().requireQueue("elastic"), 7);
+
+        Map<String, Object> row = documents(given).get(0);
+        assertThat((String) row.get("advice"))
+                .contains("(jumpmq queues skip --sequence " + sequence + " -- elastic '-it'\\''s<b>$(x)')");
+        assertThat(row.get("skip")).isEqualTo(Map.of("hex", "2d697427733c623e24287829", "sequence", sequence));
+
+        assertThat(documents(given + " may-not-read").toString()).doesNotContain("<b>", "2d6974", sequence);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "PAUSED", mode = EnumSource.Mode.EXCLUDE)
+    void noAdviceHasAPlaceholder(Verdict.Kind kind) {
+        for (Obstacle obstacle : Obstacle.values()) {
+            for (Map<String, Object> row : documents("verdict=" + kind + " stuck late=" + obstacle)) {
+                assertThat(row.get("advice") + " " + row.get("command")).doesNotContainPattern("[A-Z]{3}");
+            }
+        }
+    }
+
+    @Test
+    void aQueueThatLoadsSaysHowFarItIs() {
+        Map<String, Object> row = documents("verdict=BEHIND loading").get(0);
+
+        assertThat(row).containsEntry("kind", "behind").containsEntry("severity", "info");
+        assertThat((String) row.get("cause"))
+                .startsWith("The queue is loading its backlog.")
+                .endsWith(
+                        "It has found 40,000 postponed or failing keys, and has up to 160,000 messages left to read.");
+        assertThat((String) row.get("advice")).startsWith("Wait");
     }
 
     @ParameterizedTest

@@ -40,7 +40,8 @@ class VerdictDocumentTest {
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
         Map<Integer, byte[]> lineKeys = Map.of(3, "acme".getBytes(StandardCharsets.UTF_8));
         return VerdictDocument.of(
-                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, lineKeys, Map.of()));
+                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, lineKeys, Map.of()),
+                null);
     }
 
     @Test
