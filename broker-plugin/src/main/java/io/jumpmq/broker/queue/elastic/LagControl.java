@@ -190,7 +190,7 @@ public final class LagControl {
         Verdict verdict =
                 kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
         LateMessage late = lateMessages.find(unacked, verdict, nowMillis);
-        boolean hasOldMessages = arrivals.ageMillis(oldestReady, nowMillis) >= LateMessage.LATE_MILLIS;
+        boolean hasOldMessages = lateMessages.mayBeOld(oldestReady, nowMillis);
         status = new Status(
                 late == null ? verdict : verdict.with(late),
                 interruptions.pause(),

@@ -160,8 +160,17 @@ final class LateMessages {
                 null);
     }
 
+    /** Whether the message at a position would be late by its age, or may have been under an earlier leader. */
+    boolean mayBeOld(long position, long nowMillis) {
+        return arrivals.ageMillis(position, nowMillis) >= LateMessage.LATE_MILLIS || isUnmeasured(position);
+    }
+
+    private boolean isUnmeasured(long position) {
+        return inherited.isUnmeasured() && inherited.includes(position);
+    }
+
     private boolean hasUnmeasuredBacklog() {
-        return inherited.isUnmeasured() && inherited.includes(buckets.firstUnparkedPosition());
+        return isUnmeasured(buckets.firstUnparkedPosition());
     }
 
     /** Whether a consumer has room, while the queue works through inherited messages whose keys turn out to wait. */
