@@ -137,6 +137,21 @@ class PackedKeysTest {
         assertThat(test.output.keyBytes).as("a line takes about 400 bytes").isBetween(400L * 3_000, 400L * 8_000);
     }
 
+    /** The earlier keys fill the limit on due keys, and cannot leave before the later keys that stop their lines. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aKeyThatStopsItsLineDoesNotWaitForTheDueKeysBehindIt(boolean fails) {
+        List<String> names = new ArrayList<>(park(fails, "t/early"));
+        test.output.keyMemory = () -> false;
+        names.addAll(park(fails, "t/late"));
+        assertThat(figures().heldBuckets()).isGreaterThan(SMALL.dueKeys());
+
+        test.pass(HOUR + 10_000);
+
+        assertThat(received).containsExactlyInAnyOrderElementsOf(names);
+        assertNothingIsLeft();
+    }
+
     @Test
     void aFailingKeyKeepsItsCountsAndItsGrowingDelay() {
         park(true, "t/k");

@@ -185,6 +185,11 @@ public interface Backlog {
         return 0;
     }
 
+    /** Whether a parked key may stop other keys, because there was no memory to let them pass. That begins only in {@link #park}. */
+    default boolean isBlocking(long keyId) {
+        return false;
+    }
+
     /**
      * Removes a message, wherever it is in the backlog. Returns null if it is not ready. The message must have been
      * read since this backlog was recovered, because a recovered range of positions may have gaps.

@@ -376,12 +376,16 @@ final class KeyTable implements Suspects.Turns {
         return scheduled.size() - unpackable > maxUnpacked;
     }
 
-    /** The keys that are also in another collection, or wait for a worker's restart, are few. */
+    /**
+     * The keys that are also in another collection, or wait for a worker's restart, are few. So are those that block others. If
+     * one of those were packed, it would wait for the due keys to leave, which may in turn wait for it.
+     */
     private boolean mayPack(KeyState state) {
         return !state.isPausedByOperator
                 && state.endedConsumerAtMillis == QueueEntry.NEVER
                 && !crashing.contains(state)
-                && !awaitingTurn.containsKey(state);
+                && !awaitingTurn.containsKey(state)
+                && !ready.isBlocking(state.id);
     }
 
     private void pack(KeyState state) {

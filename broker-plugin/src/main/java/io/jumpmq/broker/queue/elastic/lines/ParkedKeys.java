@@ -106,6 +106,10 @@ public final class ParkedKeys {
         return !blocking.isEmpty();
     }
 
+    public boolean isBlocking(long hash) {
+        return hasBlockingKeys() && blocking.containsKey(hash);
+    }
+
     /** Lets other keys pass the earliest blocking key, if there is memory for that now. Returns its bucket, or null. */
     @Nullable Bucket stopBlocking() {
         if (blocking.isEmpty() || !hasMemory.getAsBoolean()) {
