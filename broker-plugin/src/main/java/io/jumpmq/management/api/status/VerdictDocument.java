@@ -57,7 +57,11 @@ public final class VerdictDocument {
 
     private VerdictDocument() {}
 
-    /** @param showsNames whether the user may read the queue */
+    /**
+     * The verdict with its advice.
+     *
+     * @param showsNames whether the user may read the queue
+     */
     public static Map<String, @Nullable Object> of(ElasticSnapshot now, QueueRecord queue, boolean showsNames) {
         HungMessage suspect =
                 showsNames ? LateMessageDocument.suspect(now.figures().verdict()) : null;
