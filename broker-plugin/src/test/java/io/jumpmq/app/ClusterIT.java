@@ -10,6 +10,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.jumpmq.ring.hash.HashAlgorithm;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -255,6 +256,7 @@ class ClusterIT {
     }
 
     @Test
+    @ExpectedLog(ExpectedLog.STORE_FAILURE)
     void aCatalogLeaderWhoseFlushFailsExitsAndRejoinsAfterARestart() throws Exception {
         assumeTrue(Installed.has("strace", "strace", "-V"), "not installed: strace");
         bind(NODES.get(0), NODES.get(1));

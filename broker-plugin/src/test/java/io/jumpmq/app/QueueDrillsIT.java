@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,6 +146,7 @@ class QueueDrillsIT extends DrillScenario {
 
     @Drill(STOPPED)
     @Tag("slow")
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void stoppedAtADamagedMessage() throws Exception {
         List<String> options = List.of("--set=jumpmq.store.on_damage=stop");
         node = add("alone").startWith(options).awaitReady();

@@ -10,6 +10,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.link.FaultProxy.Direction;
 import io.jumpmq.store.DiskStore;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -85,6 +86,7 @@ class ReplicatedQueuesIT {
 
     @Test
     @Timeout(value = 6, unit = TimeUnit.HOURS) // Long enough for hundreds of kills; each wait has its own limit.
+    @ExpectedLog(ExpectedLog.QUARANTINE)
     void noFaultCausesALostMessageANackOrACancel() throws Exception {
         for (int round = 1; round <= ROUNDS; round++) {
             for (int i = 1; i <= KILLS; i++) {

@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -115,6 +116,7 @@ class StrangeNodesIT {
     }
 
     @Test
+    @ExpectedLog("this node was removed from its cluster")
     void aForgottenNodeThatComesBackExits() throws Exception {
         NodeProcess second = node("n2", folder).join(first).awaitReady();
         second.kill();

@@ -262,8 +262,10 @@ class ExchangePluginTest {
     }
 
     @Test
+    @ExpectedLog("routed twice")
     void aRoutingFailureAtCommitRollsBackTheTransactionAndClosesOnlyItsChannel() throws Exception {
-        String routing = "class Calls { static int count; } if (Calls.count++ > 0) { throw new AssertionError(); }";
+        String routing =
+                "class Calls { static int count; } if (Calls.count++ > 0) { throw new AssertionError(\"routed twice\"); }";
         PluginJars.jar(
                 plugins.resolve("once.jar"),
                 PluginJars.manifest(),
@@ -341,6 +343,7 @@ class ExchangePluginTest {
     }
 
     @Test
+    @ExpectedLog("a defect on purpose")
     void aPluginThatThrowsOnAValidatedBindingStopsTheBroker() throws Exception {
         jars.simple(plugins.resolve("broken.jar"), "Broken", "x-broken");
         restart();
