@@ -270,6 +270,11 @@ final class ReplicaInvariants {
                 long epoch = stored.position() >>> 36 & ((1L << 26) - 1);
                 lines.add(name + "@" + epoch + ":" + offset
                         + (stored.deliveryCount() > 0 ? "x" + stored.deliveryCount() : "")
+                        + (stored.annotated()
+                                ? " header "
+                                        + Arrays.hashCode(
+                                                stored.message().header().encoded())
+                                : "")
                         + (stored.death() == null ? "" : " " + stored.death()));
             }
         });

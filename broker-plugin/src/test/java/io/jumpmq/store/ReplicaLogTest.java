@@ -20,6 +20,7 @@ import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -264,6 +265,37 @@ class ReplicaLogTest {
             bytes += one.message().body().length;
         }
         assertThat(inventory.bytes()).isEqualTo(bytes);
+    }
+
+    @Test
+    void theChecksumOfAnAnnotatedMessageChangesWithItsHeaderButNotWithItsCountOrARestart() throws IOException {
+        SteppedReplica replica = new SteppedReplica();
+        replica.call(log -> {
+            LongStream.range(0, 9).forEach(position -> log.put(annotated(position, 1)));
+            log.saveProgress(1, 1);
+        });
+        replica.settle();
+        long[] first = replica.inventory().checksums();
+        assertThat(first).hasSize(9).doesNotContain(Inventory.NO_CHECKSUM);
+
+        replica.call(log -> {
+            log.replace(annotated(0, 2));
+            log.setState(1, 5, DeathReason.REJECTED);
+        });
+        replica.safe();
+        long[] second = replica.inventory().checksums();
+        assertThat(second[0]).isNotIn(first[0], Inventory.NO_CHECKSUM);
+        assertThat(second).endsWith(Arrays.copyOfRange(first, 1, 9));
+
+        for (int i = 0; i < 2; i++) { // After two restarts, the segments are indexed from their summary files.
+            replica = restarted(replica);
+            assertThat(replica.inventory().checksums()).isEqualTo(second);
+        }
+    }
+
+    /** The positions give the records every possible padding. */
+    private static Stored annotated(long position, int priority) {
+        return new Stored(position, message("m", 10 + (int) position, priority), 0, 0, null, true, true, null);
     }
 
     @Test

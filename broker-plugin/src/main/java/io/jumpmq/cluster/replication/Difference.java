@@ -29,9 +29,10 @@ record Difference(List<Range> surplus, Map<Long, Integer> states, Roaring64Navig
         Roaring64NavigableMap surplus = union(held);
         surplus.andNot(kept);
 
-        // An inventory does not say how a message was annotated, so each annotated one counts as different.
+        Roaring64NavigableMap changed = union(leader.annotated(), follower.annotated());
+        changed.andNot(annotatedAlike(leader, follower));
         Roaring64NavigableMap equal = union(follower.live());
-        equal.andNot(union(leader.annotated(), follower.annotated()));
+        equal.andNot(changed);
         Roaring64NavigableMap missing = union(leader.live());
         missing.andNot(equal);
         Roaring64NavigableMap toHeal = union(leader.damaged());
@@ -50,6 +51,28 @@ record Difference(List<Range> surplus, Map<Long, Integer> states, Roaring64Navig
             }
         }
         return new Difference(ranges(surplus, kept), states, missing);
+    }
+
+    /** The positions of the annotated messages for which both replicas have the same checksum. */
+    private static Roaring64NavigableMap annotatedAlike(Inventory leader, Inventory follower) {
+        Roaring64NavigableMap alike = new Roaring64NavigableMap();
+        LongIterator ours = leader.annotated().getLongIterator();
+        LongIterator theirs = follower.annotated().getLongIterator();
+        long theirPosition = -1;
+        int theirIndex = -1;
+        for (long checksum : leader.checksums()) {
+            long position = ours.next();
+            while (theirPosition < position && theirs.hasNext()) {
+                theirPosition = theirs.next();
+                theirIndex++;
+            }
+            if (theirPosition == position
+                    && checksum != Inventory.NO_CHECKSUM
+                    && checksum == follower.checksums()[theirIndex]) {
+                alike.addLong(position);
+            }
+        }
+        return alike;
     }
 
     /** The fewest ranges that cover all surplus positions and no kept one. */

@@ -96,6 +96,7 @@ final class FollowerLane implements LaneHandler {
     /** The sessions that are not accepted yet, by queue id. */
     private final Map<Long, Session> waiting = new HashMap<>();
 
+    private boolean leaderReadsChecksums;
     private boolean isFull;
     private boolean isFlushDue;
     private long marked;
@@ -147,6 +148,15 @@ final class FollowerLane implements LaneHandler {
         }
     }
 
+    @Override
+    public boolean extended(int extension, ByteBuf content) {
+        if (extension != Protocol.READS_CHECKSUMS) {
+            return false;
+        }
+        leaderReadsChecksums = true;
+        return true;
+    }
+
     private void begin(Session session) {
         sessions.put(session.id, session);
         waiting.put(session.queue, session);
@@ -173,7 +183,9 @@ final class FollowerLane implements LaneHandler {
         session.acceptedBy = replica;
         replica.log().inventory(inventory -> {
             if (sessions.containsKey(session.id)) {
-                Protocol.write(Protocol.begin(out, Protocol.Response.INVENTORY, session.id), inventory);
+                Protocol.Response type =
+                        leaderReadsChecksums ? Protocol.Response.INVENTORY_WITH_CHECKSUMS : Protocol.Response.INVENTORY;
+                Protocol.write(Protocol.begin(out, type, session.id), inventory, leaderReadsChecksums);
                 out.end();
             }
         });

@@ -13,6 +13,7 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -322,6 +323,7 @@ final class LeaderLane implements LaneHandler {
                 new MessageWriter(),
                 new MessageReader(shared.formats));
         out.open(lane);
+        out.extend(Protocol.READS_CHECKSUMS, Unpooled.buffer(0));
     }
 
     @Override
@@ -341,8 +343,9 @@ final class LeaderLane implements LaneHandler {
                 case PONG -> {}
                 case HAVE -> onFlushed(in.readLong());
                 case FULL -> onFull(in.readBoolean());
-                case INVENTORY -> {
-                    Inventory inventory = Protocol.readInventory(in);
+                case INVENTORY, INVENTORY_WITH_CHECKSUMS -> {
+                    Inventory inventory =
+                            Protocol.readInventory(in, type == Protocol.Response.INVENTORY_WITH_CHECKSUMS);
                     if (follower != null) {
                         follower.accepted(inventory);
                     }

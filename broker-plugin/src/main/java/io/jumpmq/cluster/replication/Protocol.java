@@ -71,8 +71,19 @@ final class Protocol {
         FETCHED,
         PONG,
         /** The version of the queue's replica set that the follower has flushed. */
-        ADOPTED
+        ADOPTED,
+        /**
+         * As {@link #INVENTORY}, followed by a checksum (8 bytes) for each annotated message. It is sent only to a
+         * leader that has sent {@link Protocol#READS_CHECKSUMS}.
+         */
+        INVENTORY_WITH_CHECKSUMS
     }
+
+    /**
+     * The id of an empty lane extension (an optional message) that the leader sends first. It says that the leader knows
+     * {@link Response#INVENTORY_WITH_CHECKSUMS}. Releases up to 0.6.0 do not send it, and skip it.
+     */
+    static final int READS_CHECKSUMS = 0;
 
     private static final List<Request> REQUESTS = List.of(Request.values());
     private static final List<Response> RESPONSES = List.of(Response.values());
@@ -138,7 +149,7 @@ final class Protocol {
                 (flags & STATE_RECORD) == 0 ? bucket : Stored.STATE);
     }
 
-    static void write(ByteBuf out, Inventory inventory) {
+    static void write(ByteBuf out, Inventory inventory, boolean withChecksums) {
         List.of(inventory.live(), inventory.annotated(), inventory.damaged())
                 .forEach(positions -> write(out, positions));
         Wire.writeList(
@@ -146,11 +157,26 @@ final class Protocol {
                 inventory.states().entrySet(),
                 (to, state) -> to.writeLong(state.getKey()).writeInt(state.getValue()));
         out.writeLong(inventory.bytes());
+        if (withChecksums) {
+            for (long checksum : inventory.checksums()) {
+                out.writeLong(checksum);
+            }
+        }
     }
 
-    static Inventory readInventory(ByteBuf in) {
-        return new Inventory(
-                readPositions(in), readPositions(in), readPositions(in), readStates(in), in.readLong(), null);
+    static Inventory readInventory(ByteBuf in, boolean withChecksums) {
+        Roaring64NavigableMap live = readPositions(in);
+        Roaring64NavigableMap annotated = readPositions(in);
+        Roaring64NavigableMap damaged = readPositions(in);
+        Map<Long, Integer> states = readStates(in);
+        long bytes = in.readLong();
+        long count = annotated.getLongCardinality();
+        Wire.require(!withChecksums || count <= in.readableBytes() / Long.BYTES, "an inventory lacks checksums");
+        long[] checksums = new long[Math.toIntExact(count)];
+        for (int i = 0; i < checksums.length; i++) {
+            checksums[i] = withChecksums ? in.readLong() : Inventory.NO_CHECKSUM;
+        }
+        return new Inventory(live, annotated, checksums, damaged, states, bytes, null);
     }
 
     private static Map<Long, Integer> readStates(ByteBuf in) {

@@ -2,6 +2,7 @@ package io.jumpmq.store.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.message.Message;
@@ -142,6 +143,8 @@ public final class Records {
     private static final int OPTIONAL_FIELDS = STAMPED | BUCKETED;
 
     private static final int STAMP_BYTES = 3 * Long.BYTES;
+
+    private static final int QUEUE_AT = 1 + 1;
 
     private static final int STATE_AT = 1 + 1 + 8 + 8 + 8;
 
@@ -360,6 +363,18 @@ public final class Records {
     /** Overwrites the {@link DeliveryState} in a message's payload. */
     public static void putState(ByteBuffer payload, int at, int state) {
         payload.putInt(at + STATE_AT, state | (payload.getInt(at + STATE_AT) & OPTIONAL_FIELDS));
+    }
+
+    /**
+     * A checksum of the part of a message's payload that precedes the body, by which replicas compare their copies. It
+     * leaves out the queue's id, which differs between replicas, and the {@link DeliveryState}, which changes without a
+     * new record. Nodes of different releases compare it, so a change would make their copies look different.
+     */
+    public static long headChecksum(ByteBuffer in, int at, int headBytes) {
+        byte[] head = new byte[headBytes];
+        in.get(at, head);
+        putState(ByteBuffer.wrap(head).putLong(QUEUE_AT, 0), 0, 0);
+        return Hashing.xxh3_64().hashBytesToLong(head);
     }
 
     /** The stamp in a message's payload, if it has one. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
@@ -24,8 +25,9 @@ interface Census {
      * Counts a message.
      *
      * @param state see {@link DeliveryState}
+     * @param checksum see {@link Inventory#checksums}
      */
-    void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket);
+    void add(long position, int bodyBytes, int state, long checksum, int priority, boolean persistent, int bucket);
 
     /** Counts persistent messages at consecutive positions that have no state, priority or bucket. */
     void addRun(long from, int count, long bodyBytes);
@@ -36,6 +38,7 @@ interface Census {
                 message.position(),
                 message.message().body().length,
                 DeliveryState.of(message),
+                Inventory.NO_CHECKSUM,
                 message.message().header().priority(),
                 message.persistent(),
                 message.bucket());
@@ -67,7 +70,8 @@ interface Census {
         }
 
         @Override
-        public void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket) {
+        public void add(
+                long position, int bodyBytes, int state, long checksum, int priority, boolean persistent, int bucket) {
             if (bucket == Stored.STATE) {
                 states.add(position);
                 return;
@@ -123,6 +127,7 @@ interface Census {
         private final Set<Long> unreadable;
         private final Roaring64NavigableMap live = new Roaring64NavigableMap();
         private final Roaring64NavigableMap annotated = new Roaring64NavigableMap();
+        private final LongStream.Builder checksums = LongStream.builder();
         private final Roaring64NavigableMap damaged = new Roaring64NavigableMap();
         private final Map<Long, Integer> states = new HashMap<>();
         private long bytes;
@@ -132,7 +137,8 @@ interface Census {
         }
 
         @Override
-        public void add(long position, int bodyBytes, int state, int priority, boolean persistent, int bucket) {
+        public void add(
+                long position, int bodyBytes, int state, long checksum, int priority, boolean persistent, int bucket) {
             if (!unreadable.isEmpty() && unreadable.contains(position)) {
                 damaged.addLong(position);
                 return;
@@ -141,6 +147,7 @@ interface Census {
             bytes += bodyBytes;
             if (DeliveryState.isAnnotated(state)) {
                 annotated.addLong(position);
+                checksums.add(checksum);
             }
             if (DeliveryState.deliveries(state) != 0) {
                 states.put(position, DeliveryState.deliveries(state));
@@ -155,7 +162,7 @@ interface Census {
 
         Inventory result(byte @Nullable [] table) {
             live.runOptimize();
-            return new Inventory(live, annotated, damaged, states, bytes, table);
+            return new Inventory(live, annotated, checksums.build().toArray(), damaged, states, bytes, table);
         }
     }
 }

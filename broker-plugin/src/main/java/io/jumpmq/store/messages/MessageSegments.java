@@ -3,6 +3,7 @@ package io.jumpmq.store.messages;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.stored.Inventory;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.broker.queue.stored.Progress;
@@ -16,6 +17,7 @@ import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.value.ShortString;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.List;
@@ -152,6 +154,7 @@ public final class MessageSegments {
      */
     public void begin(SegmentRecovery found, LongSupplier random) throws IOException {
         found.settle();
+        AnnotationChecksums.restore(index);
         writer = new SegmentWriter(supply, sizes, segments, room, found.secret(random));
         segments.begin(Manifest.open(disk));
         progress = new FlushProgress(Watermark.open(disk));
@@ -207,10 +210,13 @@ public final class MessageSegments {
         byte[] exchange = message.exchange().getBytes(UTF_8);
         int size = Records.messageSize(stored, exchange.length);
         int body = message.body().length;
-        Records.putMessageHead(writer.beginMessage(size, body), queue, stored, state, exchange);
+        ByteBuffer out = writer.beginMessage(size, body);
+        int at = out.position();
+        Records.putMessageHead(out, queue, stored, state, exchange);
+        long checksum = stored.annotated() ? Records.headChecksum(out, at, out.position() - at) : Inventory.NO_CHECKSUM;
         long offset = writer.endRecord(message.body());
         boolean isNew = index.put(queue, position, writer.active(), offset, size, body);
-        index.of(queue).appended(stored, state, isNew);
+        index.of(queue).appended(stored, state, checksum, isNew);
         if (!isNew) {
             index.quarantine().remove(queue, position);
         }

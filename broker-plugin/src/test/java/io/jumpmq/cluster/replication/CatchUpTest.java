@@ -3,12 +3,14 @@ package io.jumpmq.cluster.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Progress;
 import io.jumpmq.testing.ExpectedLog;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +80,39 @@ class CatchUpTest extends ThreeReplicas {
         c.store.holdFlushes(false);
 
         expectInSyncWith(bodies);
+    }
+
+    @Test
+    void aNewLeaderReplacesOnlyTheAnnotationsThatDifferFromItsOwn() {
+        a.publish("1", "2", "3", "4");
+        pass(100);
+        annotate(b, "same", "leader", "leader", null);
+        annotate(c, "same", "others", null, "others");
+        long before = c.store.messages().figures().messages().written();
+
+        adopt(ledByB().withInSync(a, b, c), a, b, c);
+        pass(500);
+
+        assertThat(c.flushedRecords())
+                .map(stored -> Objects.toString(stored.message().header().brokerHeader("x-note"), null))
+                .containsExactly("same", "leader", "leader", null);
+        assertThat(c.store.messages().figures().messages().written() - before).isEqualTo(3);
+    }
+
+    /** Gives each message of one replica a header, unless its note is null. */
+    private static void annotate(ReplicaUnderTest one, String... notes) {
+        List<Stored> messages = one.flushedRecords();
+        for (int i = 0; i < notes.length; i++) {
+            if (notes[i] != null) {
+                Stored old = messages.get(i);
+                Message noted = old.message().with(old.message().header().with("x-note", notes[i]));
+                one.run(() -> one.replica
+                        .log()
+                        .replace(new Stored(
+                                old.position(), noted, old.expiresAtMillis(), 0, null, true, true, old.stamp())));
+            }
+        }
+        one.flush();
     }
 
     @Test

@@ -33,7 +33,10 @@ class DifferenceTest {
                 below = range.first();
                 replica.subMap(range.first(), true, range.last(), true).clear();
             }
-            difference.states().forEach((position, state) -> replica.replace(position, "state " + state));
+            difference
+                    .states()
+                    .forEach((position, state) -> replica.computeIfPresent(
+                            position, (unused, old) -> old.replaceFirst("state \\d+", "state " + state)));
             NavigableMap<Long, String> wanted = contents(leader, "leader");
             difference.missing().forEach(position -> {
                 assertThat(replica.put(position, wanted.get(position)))
@@ -79,14 +82,16 @@ class DifferenceTest {
                 continue;
             }
             (random.nextInt(10) == 0 ? empty.damaged() : empty.live()).add(position);
-            if (empty.live().contains(position) && random.nextInt(8) == 0) {
+            if (empty.live().contains(position) && random.nextBoolean()) {
                 empty.annotated().add(position);
             }
             if (random.nextInt(4) == 0) {
                 states.put(position, 1 + random.nextInt(2));
             }
         }
-        return new Inventory(empty.live(), empty.annotated(), empty.damaged(), states, 0, null);
+        long[] checksums =
+                random.longs(empty.annotated().getLongCardinality(), 0, 3).toArray();
+        return new Inventory(empty.live(), empty.annotated(), checksums, empty.damaged(), states, 0, null);
     }
 
     private static NavigableMap<Long, String> contents(Inventory inventory, String owner) {
@@ -95,7 +100,12 @@ class DifferenceTest {
                 .live()
                 .forEach(position ->
                         contents.put(position, "state " + inventory.states().getOrDefault(position, 0)));
-        inventory.annotated().forEach(position -> contents.put(position, "annotated by the " + owner));
+        long[] annotated = inventory.annotated().toArray();
+        for (int i = 0; i < annotated.length; i++) {
+            long checksum = inventory.checksums()[i];
+            String annotation = checksum == Inventory.NO_CHECKSUM ? " annotated by the " + owner : " with " + checksum;
+            contents.merge(annotated[i], annotation, String::concat);
+        }
         inventory.damaged().forEach(position -> contents.put(position, "damaged"));
         return contents;
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.jumpmq.broker.queue.stored.Inventory;
 import io.netty.buffer.ByteBuf;
@@ -16,7 +17,16 @@ class ProtocolTest {
                 .startsWith(
                         "BEGIN", "END", "PUT", "REPLACE", "DELETE", "DELETE_RANGE", "STATE", "FETCH", "MARK", "PING");
         assertThat(Stream.of(Protocol.Response.values()).map(Enum::name))
-                .startsWith("HELLO", "INVENTORY", "ENDED", "HAVE", "FULL", "FETCHED", "PONG", "ADOPTED");
+                .startsWith(
+                        "HELLO",
+                        "INVENTORY",
+                        "ENDED",
+                        "HAVE",
+                        "FULL",
+                        "FETCHED",
+                        "PONG",
+                        "ADOPTED",
+                        "INVENTORY_WITH_CHECKSUMS");
     }
 
     @Test
@@ -26,19 +36,39 @@ class ProtocolTest {
         empty.live().addRange(first, first + 10_000_000);
         empty.annotated().add(first + 1);
         empty.damaged().add(5);
-        Inventory sent =
-                new Inventory(empty.live(), empty.annotated(), empty.damaged(), Map.of(first + 2, 3), 77, null);
+        Inventory sent = new Inventory(
+                empty.live(), empty.annotated(), new long[] {-9}, empty.damaged(), Map.of(first + 2, 3), 77, null);
         ByteBuf wire = Unpooled.buffer();
 
-        Protocol.write(wire, sent);
+        Protocol.write(wire, sent, true);
 
         assertThat(wire.readableBytes()).isLessThan(4_096);
-        Inventory received = Protocol.readInventory(wire);
+        Inventory received = Protocol.readInventory(wire, true);
         assertThat(received.live().getLongCardinality()).isEqualTo(10_000_000);
         assertThat(received.live().first()).isEqualTo(first);
         assertThat(received.annotated().toArray()).containsExactly(first + 1);
+        assertThat(received.checksums()).containsExactly(-9);
         assertThat(received.damaged().toArray()).containsExactly(5);
         assertThat(received.states()).isEqualTo(sent.states());
         assertThat(received.bytes()).isEqualTo(77);
+    }
+
+    @Test
+    void theInventoryOfEarlierReleasesEndsBeforeTheChecksums() {
+        Inventory empty = Inventory.empty();
+        empty.live().addRange(1, 3);
+        empty.annotated().add(2);
+        Inventory sent =
+                new Inventory(empty.live(), empty.annotated(), new long[] {9}, empty.damaged(), Map.of(), 7, null);
+        ByteBuf earlier = Unpooled.buffer();
+        ByteBuf current = Unpooled.buffer();
+
+        Protocol.write(earlier, sent, false);
+        Protocol.write(current, sent, true);
+
+        assertThat(earlier).isEqualTo(current.slice(0, current.readableBytes() - Long.BYTES));
+        assertThatIllegalArgumentException().isThrownBy(() -> Protocol.readInventory(earlier.duplicate(), true));
+        assertThat(Protocol.readInventory(earlier, false).checksums()).containsExactly(Inventory.NO_CHECKSUM);
+        assertThat(earlier.isReadable()).isFalse();
     }
 }

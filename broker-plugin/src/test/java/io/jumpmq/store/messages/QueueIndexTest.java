@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /** Tests the in-memory index of where one queue's messages are stored. A <i>slot</i> is the space for one entry. */
 class QueueIndexTest {
@@ -130,7 +131,10 @@ class QueueIndexTest {
         index.prioritize(BASE + 5_000, 7);
         index.returned(BASE + 7_000, DeliveryState.of(2, null));
         index.setBucket(BASE + 9_000, 3);
-        assertThat(inventory(Set.of())).isEqualTo(inventory(Set.of(0L)));
+        assertThat(inventory(Set.of()))
+                .usingRecursiveComparison()
+                .withEqualsForType(Roaring64NavigableMap::equals, Roaring64NavigableMap.class)
+                .isEqualTo(inventory(Set.of(0L)));
         assertThat(recovered(Set.of())).usingRecursiveComparison().isEqualTo(recovered(Set.of(0L)));
     }
 

@@ -9,6 +9,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  *
  * @param live the positions of all messages, except the damaged ones
  * @param annotated those live positions whose header changed after the message was enqueued
+ * @param checksums one for each annotated position, in ascending order of position. It covers the message without its
+ *     body and state, and is {@link #NO_CHECKSUM} if the replica does not know or report it
  * @param damaged the positions of messages that the replica cannot read
  * @param states by position, the packed delivery count and death reason (see {@link #state}) of each message that has
  *     either
@@ -16,14 +18,18 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * @param table an elastic queue's table of bucket owners, if the replica has one. A follower does not report it to its
  *     leader
  */
-@SuppressWarnings("ArrayRecordComponent") // The table is never changed or compared.
+@SuppressWarnings("ArrayRecordComponent") // No array is ever changed, and no inventories are tested for equality.
 public record Inventory(
         Roaring64NavigableMap live,
         Roaring64NavigableMap annotated,
+        long[] checksums,
         Roaring64NavigableMap damaged,
         Map<Long, Integer> states,
         long bytes,
         byte @Nullable [] table) {
+    /** Stands for an unknown checksum, which matches no other. */
+    public static final long NO_CHECKSUM = 0;
+
     private static final int DEATH_SHIFT = 24;
     private static final int MAX_COUNT = (1 << DEATH_SHIFT) - 1;
 
@@ -31,6 +37,7 @@ public record Inventory(
         return new Inventory(
                 new Roaring64NavigableMap(),
                 new Roaring64NavigableMap(),
+                new long[0],
                 new Roaring64NavigableMap(),
                 Map.of(),
                 0,
