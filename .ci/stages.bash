@@ -122,7 +122,7 @@ stage_conformance() {
     local tests='io.jumpmq.conformance.*Test,io.jumpmq.session.amqp091.ConversationTest'
     tests+=',ManagementApi*Test,DefinitionsTest,FieldsTest,PrometheusTest#familiesAreThoseOfRabbitMq,RabbitMqAdminIT'
     tests+=',ToolRequestsTest'
-    tests+=',!BackPressureTest,!BlockingClientTest,!SendTimeoutTest' # These start a JumpMQ of their own.
+    tests+=',!BackPressureTest,!BlockingClientTest,!LastWordsTest,!SendTimeoutTest' # These start a JumpMQ of their own.
     test_with_rabbitmq "$tests"
 }
 

@@ -227,6 +227,7 @@ class WebUiIT {
     }
 
     @Test
+    @Tag("timed") // After 30 s, the page shows the members as hanging.
     void showsTheMembersOfAnElasticQueue() throws Exception {
         try (JumpMq broker =
                         JumpMq.builder().host("127.0.0.1").port(0).management(0).start();

@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -119,6 +120,8 @@ class LastWordsTest {
 
     /** The client keeps sending until the broker's connection.close arrives. */
     @Test
+    @Tag("slow")
+    @Tag("timed") // The broker waits only briefly for the client's close-ok.
     void theClientReadsTheReasonOfAShutdown() throws Exception {
         JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start();
         RawAmqp raw = RawAmqp.over(new Socket(InetAddress.getLoopbackAddress(), broker.port()))

@@ -171,8 +171,7 @@ class PostponementStoryTest {
                         .isGreaterThanOrEqualTo(promised.getOrDefault(keyOf(name), 0L));
             }
             int postponed = (int) promised.entrySet().stream()
-                    .filter(key ->
-                            key.getValue() > test.now && !test.stuckKeys().contains(key.getKey()))
+                    .filter(key -> key.getValue() > test.now && !isStuck(key.getKey()))
                     .count();
             // A new leader counts a key only once it has offered its message. A due key counts until it is its turn.
             boolean mayBeLate = test.output.capacities.dueKeys() < keys || hasBackedOff;
@@ -182,6 +181,11 @@ class PostponementStoryTest {
             counts.add(
                     "buckets held for lack of memory",
                     test.queue.keys().figures().heldBuckets());
+        }
+
+        /** A key stays stuck if the service refuses only that key. The queue lists it without its tenant. */
+        private boolean isStuck(String key) {
+            return test.stuckKeys().contains(key.substring(key.indexOf('/') + 1));
         }
 
         /** The node has memory, and the consumer acknowledges everything. Only the keys that were promised a wait of years may remain. */
