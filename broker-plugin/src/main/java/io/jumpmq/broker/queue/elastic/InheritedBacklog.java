@@ -15,17 +15,26 @@ final class InheritedBacklog {
     private long lastPosition = -1;
     private int restoredKeys;
     private long restoredMillis = Long.MIN_VALUE;
-    private boolean isUnmeasured;
+
+    /** The last of the messages of unknown age; -1 once a consumer has finished one of them. */
+    private long lastUnmeasuredPosition = -1;
 
     /** @param slice how many waits the queue restores between two ticks */
     InheritedBacklog(int slice) {
         this.slice = slice;
     }
 
-    /** @param hasUnknownAge false if the queue has measured the messages' ages before a change of its key */
+    /** A change of the key does not show whether the messages from before a restart or failover move. */
+    void takeOver(InheritedBacklog replaced) {
+        lastUnmeasuredPosition = replaced.lastUnmeasuredPosition;
+    }
+
+    /** @param hasUnknownAge false if the queue has measured this last message's age before a change of its key */
     void endAt(long position, boolean hasUnknownAge) {
         lastPosition = position;
-        isUnmeasured = hasUnknownAge;
+        if (hasUnknownAge) {
+            lastUnmeasuredPosition = position;
+        }
     }
 
     boolean includes(long position) {
@@ -34,12 +43,14 @@ final class InheritedBacklog {
 
     /** Notes that a consumer is done with a message. */
     void finished(long position) {
-        isUnmeasured = isUnmeasured && !includes(position);
+        if (isUnmeasured(position)) {
+            lastUnmeasuredPosition = -1;
+        }
     }
 
-    /** Whether the queue knows neither how old these messages are, nor that consumers finish any. */
-    boolean isUnmeasured() {
-        return isUnmeasured;
+    /** Whether the queue knows neither how old this message is, nor that consumers finish any such message. */
+    boolean isUnmeasured(long position) {
+        return position <= lastUnmeasuredPosition;
     }
 
     // Restoring waits.

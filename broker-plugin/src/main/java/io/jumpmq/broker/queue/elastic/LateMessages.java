@@ -162,15 +162,11 @@ final class LateMessages {
 
     /** Whether the message at a position would be late by its age, or may have been under an earlier leader. */
     boolean mayBeOld(long position, long nowMillis) {
-        return arrivals.ageMillis(position, nowMillis) >= LateMessage.LATE_MILLIS || isUnmeasured(position);
-    }
-
-    private boolean isUnmeasured(long position) {
-        return inherited.isUnmeasured() && inherited.includes(position);
+        return arrivals.ageMillis(position, nowMillis) >= LateMessage.LATE_MILLIS || inherited.isUnmeasured(position);
     }
 
     private boolean hasUnmeasuredBacklog() {
-        return isUnmeasured(buckets.firstUnparkedPosition());
+        return inherited.isUnmeasured(buckets.firstUnparkedPosition());
     }
 
     /** Whether a consumer has room, while the queue works through inherited messages whose keys turn out to wait. */
