@@ -324,7 +324,10 @@ final class WaitInvariants {
             long finished = counters.acknowledged() + counters.deliveredNoAck() + counters.gotNoAck();
             boolean hasInherited = figures.ready() - stuck.parkedMessages() > counters.published()
                     && waiting.waitingKeys.stream().anyMatch(key -> key.sinceMillis() < term.inheritedMillis);
-            if (hasInherited && finished == 0 && !waiting.hasDelaySince(term.inheritedMillis)) {
+            boolean hasMoved = finished > 0
+                    || waiting.hasFinishedDeliverySince(term.inheritedMillis)
+                    || waiting.hasDelaySince(term.inheritedMillis);
+            if (hasInherited && !hasMoved) {
                 counts.add(IS_INHERITED);
                 assertThat(Objects.requireNonNull(leader.elasticFigures())
                                 .verdict()

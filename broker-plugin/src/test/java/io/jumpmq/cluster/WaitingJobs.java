@@ -69,6 +69,9 @@ final class WaitingJobs {
     private final Map<String, Key> keys = new HashMap<>();
     private long deliveredMillis;
 
+    /** When the newest of the finished jobs was delivered. */
+    private long lastFinishedDeliveryMillis = Long.MIN_VALUE;
+
     /** When a worker last asked for a delay. */
     private long delayedMillis = Long.MIN_VALUE;
 
@@ -87,7 +90,10 @@ final class WaitingJobs {
 
     void remove(Job job) {
         Key key = key(job.key);
-        key.unfinished = key.unfinished == job ? null : key.unfinished;
+        if (key.unfinished == job) {
+            key.unfinished = null;
+            lastFinishedDeliveryMillis = Math.max(lastFinishedDeliveryMillis, key.deliveredMillis);
+        }
         if (key.ready.remove(job) != null && key.ready.isEmpty()) {
             key.neglectedMillis = 0;
             waitingKeys.remove(key);
@@ -119,6 +125,11 @@ final class WaitingJobs {
     void delaying(Job job, long millis, long nowMillis) {
         key(job.key).delayedUntilMillis = nowMillis + millis;
         delayedMillis = nowMillis;
+    }
+
+    /** The leader counts an acknowledgement only after the worker's earlier publishes, but learns of it at once. */
+    boolean hasFinishedDeliverySince(long sinceMillis) {
+        return lastFinishedDeliveryMillis >= sinceMillis;
     }
 
     boolean hasDelaySince(long sinceMillis) {
