@@ -92,6 +92,25 @@ class InheritedBacklogTest {
     }
 
     @Test
+    void aChangeOfTheKeyDoesNotShowThatTheBacklogMoves() {
+        test.publish("t/k", 50);
+        test.failOver();
+        test.pass(1_000);
+        test.publish("t/new");
+        assertThat(test.queue.changeKeys(
+                        rules(Balance.AUTO, true).settings(),
+                        test.log.recovered(-1),
+                        test.queue.prepareKeyChange(),
+                        test.now))
+                .isTrue();
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(1, 1);
+        test.queue.reviewConsumers(test.now);
+
+        assertNeverKeepsUp(20_000);
+    }
+
+    @Test
     void itKeepsUpOnceAConsumerHasFinishedOneOfThoseMessages() {
         test.publish("t/k", 4);
         test.failOver();
