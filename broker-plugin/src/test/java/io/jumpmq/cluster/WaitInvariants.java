@@ -325,7 +325,7 @@ final class WaitInvariants {
             boolean hasInherited = figures.ready() - stuck.parkedMessages() > counters.published()
                     && waiting.waitingKeys.stream().anyMatch(key -> key.sinceMillis() < term.inheritedMillis);
             boolean hasMoved = finished > 0
-                    || waiting.hasFinishedDeliverySince(term.inheritedMillis)
+                    || waiting.hasFinishedSince(term.inheritedMillis)
                     || waiting.hasDelaySince(term.inheritedMillis);
             if (hasInherited && !hasMoved) {
                 counts.add(IS_INHERITED);

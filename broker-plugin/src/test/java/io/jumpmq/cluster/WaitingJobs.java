@@ -69,8 +69,8 @@ final class WaitingJobs {
     private final Map<String, Key> keys = new HashMap<>();
     private long deliveredMillis;
 
-    /** When the newest of the finished jobs was delivered. */
-    private long lastFinishedDeliveryMillis = Long.MIN_VALUE;
+    /** When a worker last finished a job. */
+    private long finishedMillis = Long.MIN_VALUE;
 
     /** When a worker last asked for a delay. */
     private long delayedMillis = Long.MIN_VALUE;
@@ -88,12 +88,15 @@ final class WaitingJobs {
         waitingKeys.add(key);
     }
 
-    void remove(Job job) {
+    /** Removes a job that has left this queue or another. */
+    void left(Job job, long nowMillis) {
+        finishedMillis = key(job.key).unfinished == job ? nowMillis : finishedMillis;
+        remove(job);
+    }
+
+    private void remove(Job job) {
         Key key = key(job.key);
-        if (key.unfinished == job) {
-            key.unfinished = null;
-            lastFinishedDeliveryMillis = Math.max(lastFinishedDeliveryMillis, key.deliveredMillis);
-        }
+        key.unfinished = key.unfinished == job ? null : key.unfinished;
         if (key.ready.remove(job) != null && key.ready.isEmpty()) {
             key.neglectedMillis = 0;
             waitingKeys.remove(key);
@@ -128,8 +131,8 @@ final class WaitingJobs {
     }
 
     /** The leader counts an acknowledgement only after the worker's earlier publishes, but learns of it at once. */
-    boolean hasFinishedDeliverySince(long sinceMillis) {
-        return lastFinishedDeliveryMillis >= sinceMillis;
+    boolean hasFinishedSince(long sinceMillis) {
+        return finishedMillis >= sinceMillis;
     }
 
     boolean hasDelaySince(long sinceMillis) {

@@ -140,7 +140,7 @@ final class WorkLedger {
     }
 
     private void left(Job job) {
-        waiting.values().forEach(queue -> queue.remove(job));
+        waiting.values().forEach(queue -> queue.left(job, clock.getAsLong()));
     }
 
     /** Whether a queue knows its keys as {@code TENANT/KEY}. */
