@@ -316,7 +316,7 @@ final class WaitInvariants {
                     < ReplicatedCluster.TICK_MILLIS;
         }
 
-        /** The clients cannot know which deliveries are on their way, so the leader must have more ready messages than are new. */
+        /** The clients cannot know which deliveries are in flight, so the leader must have more ready messages than are new. */
         private void checkInherited(Term term) {
             QueueFigures figures = leader.figures();
             QueueCounters counters = figures.counters();
