@@ -947,9 +947,9 @@ const scenarios = {
     // What a browser would take for "the folder above" is not asked for at all.
     await window.visit('queues', HOSTILE, '..');
     await page.locator('.banner', {hasText: 'A browser cannot address'}).waitFor();
+    await window.close();
     await api('DELETE', ['vhosts', HOSTILE]);
     await api('DELETE', ['users', HOSTILE]);
-    await window.close();
   },
 
   async reservedCharacters(browser) {
@@ -975,11 +975,11 @@ const scenarios = {
     await confirmByName(page, name, 'Delete the queue');
     await page.getByText(`Queue ${name} deleted.`).waitFor();
     assert.deepStrictEqual((await api('GET', ['queues', name])).map(queue => queue.name), ['plain']);
+    await window.close();
     for (const route of objects.slice(0, 2)) {
       await api('DELETE', route);
       await api('DELETE', twin(route));
     }
-    await window.close();
   },
 
   async administration(browser) {
@@ -1317,11 +1317,11 @@ const scenarios = {
     await page.getByLabel('Filter by name').fill('large-39');
     await page.getByText(/^11 of \d+ queues$/).waitFor();
     await page.screenshot({path: path.join(shots, 'queues-filtered-1280.png'), fullPage: true});
+    await window.close();
     for (const [name] of weights) {
       await api('DELETE', ['queues', '/', name]);
     }
     await api('DELETE', ['exchanges', '/', 'large']);
-    await window.close();
   },
 
   async everywhere(browser) {
@@ -2060,7 +2060,41 @@ const scenarios = {
     await page.clock.runFor(3000);
     await banner.waitFor({state: 'detached'});
 
-    // So is what somebody else deleted.
+    // A page continues to refresh after the broker has refused to delete its object.
+    const deleteQueue = async name => {
+      await page.getByRole('button', {name: 'Delete…'}).click();
+      await confirmByName(page, name, 'Delete the queue');
+    };
+    window.expected.add(400);
+    await choose(page, 'Purge or delete this queue');
+    await page.getByLabel('Only if it is empty').check();
+    await deleteQueue('watched');
+    await page.locator('#notices .problem').waitFor();
+    await publish();
+    await eventually(async () => {
+      await page.clock.runFor(3000);
+      assert.match(await page.locator('.queue-summary').innerText(), / 4 ready/);
+    });
+
+    // A page does not ask for its object while it waits for the answer to the object's deletion.
+    await api('PUT', ['queues', '/', 'doomed'], {durable: true});
+    await window.visit('queues', '/', 'doomed');
+    await messages(0);
+    await page.route(/\/doomed$/, async route => {
+      if (route.request().method() !== 'DELETE') return route.continue();
+      const response = await route.fetch();
+      await page.clock.runFor(60_000);
+      await api('GET', ['overview']);
+      return route.fulfill({response});
+    });
+    await choose(page, 'Purge or delete this queue');
+    await deleteQueue('doomed');
+    await page.getByText('Queue doomed deleted.').waitFor();
+    assert.deepStrictEqual(window.faults, []);
+    await window.visit('queues', '/', 'watched');
+    await messages(4);
+
+    // A page reports that somebody else has deleted its object.
     window.expected.add(404);
     await api('DELETE', ['queues', '/', 'watched']);
     await page.clock.runFor(3000);

@@ -126,7 +126,7 @@ export function connectionPage(view) {
         });
         if (sure) {
             await attempt(async () => {
-                await view.send("DELETE", ["connections", name], { headers: { "x-reason": "Closed via management UI" } });
+                await view.deleteShown(["connections", name], { headers: { "x-reason": "Closed via management UI" } });
                 notice(`Connection ${name} closed.`);
                 location.hash = href("connections");
             });

@@ -195,7 +195,7 @@ function deleteForm(view, vhost, name) {
             });
             if (sure) {
                 await attempt(async () => {
-                    await view.send("DELETE", ["exchanges", vhost, name], {
+                    await view.deleteShown(["exchanges", vhost, name], {
                         query: unused.input.checked ? { "if-unused": true } : {},
                     });
                     notice(`Exchange ${name} deleted.`);

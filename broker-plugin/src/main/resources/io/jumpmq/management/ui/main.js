@@ -93,6 +93,20 @@ class View {
         return call(method, path, options);
     }
 
+    /** Deletes the object that this page shows. The page does not refresh meanwhile, because it would report the object as missing. */
+    async deleteShown(path, options) {
+        this.leave();
+        try {
+            await call("DELETE", path, options);
+        } catch (error) {
+            if (shown === this) {
+                this.left = new AbortController();
+                this.refresh();
+            }
+            throw error;
+        }
+    }
+
     setQuery(query) {
         replaceQuery(query);
     }

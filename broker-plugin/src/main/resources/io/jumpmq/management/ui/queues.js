@@ -417,7 +417,7 @@ function deleteForm(view, vhost, name) {
             });
             if (sure) {
                 await attempt(async () => {
-                    await view.send("DELETE", ["queues", vhost, name], {
+                    await view.deleteShown(["queues", vhost, name], {
                         query: {
                             ...(unused.input.checked && { "if-unused": true }),
                             ...(empty.input.checked && { "if-empty": true }),

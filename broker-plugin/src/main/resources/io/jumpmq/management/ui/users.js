@@ -119,7 +119,7 @@ async function remove(view, name) {
         button: "Delete the user",
     });
     if (sure) {
-        await view.send("DELETE", ["users", name]);
+        await view.deleteShown(["users", name]);
         notice(`User ${name} deleted.`);
         location.hash = href("users");
     }
