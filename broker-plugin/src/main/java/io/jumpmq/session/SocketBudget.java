@@ -32,6 +32,7 @@ public final class SocketBudget {
     private volatile long capacity = Integer.MAX_VALUE;
 
     private volatile long limit = -1;
+    private volatile boolean acceptsLinks;
     private long unreviewedMillis = REVIEW_MILLIS;
 
     /** The budget has no limit until its first {@link #review}. */
@@ -77,9 +78,18 @@ public final class SocketBudget {
         return clients.get();
     }
 
-    /** How many clients fit. Links have a share of the same size as that of the HTTP servers, and may grow beyond it. */
     long maxClients() {
-        return Math.max(0, capacity - Math.max(links.get(), httpShare(limit)));
+        return Math.max(0, capacity - Math.max(links.get(), linkShare()));
+    }
+
+    /** Sets a share aside for the links of other nodes. A node without a cluster leaves that share to its clients. */
+    public void reserveLinkShare() {
+        acceptsLinks = true;
+    }
+
+    /** It has the same size as that of the HTTP servers. Links may grow beyond it while clients leave room. */
+    private long linkShare() {
+        return acceptsLinks ? httpShare(limit) : 0;
     }
 
     /** Counts a client's socket, or returns false if there are {@code max} already. */
@@ -93,7 +103,7 @@ public final class SocketBudget {
 
     /** Counts a socket that the cluster's listener has accepted, or returns false if it must be closed. */
     public boolean tryAddLink() {
-        long max = Math.max(capacity - clients.get(), httpShare(limit));
+        long max = Math.max(capacity - clients.get(), linkShare());
         return links.getAndUpdate(count -> count < max ? count + 1 : count) < max;
     }
 

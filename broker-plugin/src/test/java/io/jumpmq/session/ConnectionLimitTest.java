@@ -42,11 +42,19 @@ class ConnectionLimitTest {
 
     @Test
     void clientsLeaveTheReserveAndTheSharesOfLinksAndHttp() {
+        sockets.reserveLinkShare();
         ConnectionLimit limit = limit(Integer.MAX_VALUE);
 
         assertThat(fill(limit::tryAdd)).isEqualTo(FILES - otherFiles - RESERVE - 2 * SHARE);
         assertThat(fill(sockets::tryAddLink)).isEqualTo(SHARE);
         assertThat(limit.describe()).endsWith("(the process may open only 1600 files)");
+    }
+
+    @Test
+    void aNodeWithoutAClusterGivesTheShareOfLinksToItsClients() {
+        ConnectionLimit limit = limit(Integer.MAX_VALUE);
+
+        assertThat(fill(limit::tryAdd)).isEqualTo(FILES - otherFiles - RESERVE - SHARE);
     }
 
     @Test

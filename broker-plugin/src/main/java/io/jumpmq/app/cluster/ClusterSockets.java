@@ -43,6 +43,7 @@ public record ClusterSockets(EventLoops all) implements LinkSockets {
     @Override
     public ChannelHandler newAdmission() {
         SocketBudget budget = all.socketBudget();
+        budget.reserveLinkShare();
         return new SocketAdmission(channel -> budget.tryAddLink(), budget::removeLink);
     }
 
