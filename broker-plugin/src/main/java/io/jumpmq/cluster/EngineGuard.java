@@ -12,6 +12,7 @@ import io.microraft.model.log.LogEntry;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
+import io.microraft.model.message.InstallSnapshotRequest;
 import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.PreVoteRequest;
 import io.microraft.model.message.PreVoteResponse;
@@ -37,6 +38,8 @@ import org.slf4j.LoggerFactory;
  *     that differ from its own. The guard lowers the acknowledgement to the request's last entry.
  * <li>A former leader still serves a request for a snapshot chunk from an earlier term, and the requester would combine
  *     that chunk with those of the current leader. The guard drops such requests.
+ * <li>A node that knows no leader fails with an exception when a former leader sends it a snapshot chunk. The guard drops
+ *     that chunk, and the next leader sends its own snapshot.
  * <li>A snapshot can move the start of the log backwards: see {@link EngineLogHead}.
  * <li>With an even number of voters above two, the engine commits an entry that only half of them have. After a
  *     membership change, a leader could be elected without any of those voters, and the entry would be lost. The guard
@@ -77,6 +80,9 @@ class EngineGuard {
     @Nullable RaftMessage incoming(RaftMessage message) {
         coveredIndex = message instanceof AppendEntriesRequest request ? coveredBy(request) : Long.MAX_VALUE;
         if (message instanceof InstallSnapshotResponse chunkRequest && isStale(chunkRequest)) {
+            return null;
+        }
+        if (message instanceof InstallSnapshotRequest chunk && hasNoLeader(chunk)) {
             return null;
         }
         if (message instanceof PreVoteResponse response) {
@@ -138,6 +144,11 @@ class EngineGuard {
 
     boolean isStale(InstallSnapshotResponse chunkRequest) {
         return chunkRequest.getTerm() < term();
+    }
+
+    /** Whether neither the chunk's sender nor any other node that this one knows of is the leader. */
+    private boolean hasNoLeader(InstallSnapshotRequest chunk) {
+        return !chunk.isSenderLeader() && engine.getTerm().getLeaderEndpoint() == null;
     }
 
     /**

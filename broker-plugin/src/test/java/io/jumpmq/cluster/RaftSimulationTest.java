@@ -23,6 +23,16 @@ class RaftSimulationTest {
     }
 
     @Test
+    void aNodeWithoutALeaderIgnoresTheSnapshotChunkOfAFormerLeader() {
+        RaftSimulation simulation = new RaftSimulation(39, Flaw.none());
+
+        simulation.run();
+
+        LogCheck.verify();
+        assertThat(simulation.answers()).isPositive();
+    }
+
+    @Test
     void aSeedGivesTheSameRunEachTime() {
         assertThat(story(FIRST_SEED)).isEqualTo(story(FIRST_SEED));
     }
