@@ -29,7 +29,6 @@ record Failover(int leader, int publisher) implements Workload {
 
     @Override
     public Map<Figure, Double> run(Broker broker) throws Exception {
-        broker.node(leader).restartIfKilled();
         Replicas.awaitNodes(broker);
         String queue = "failover-" + UUID.randomUUID();
         try (Connection connection = broker.node(leader).connect()) {

@@ -14,6 +14,9 @@ import java.util.Locale;
  * new cluster, so it is that cluster's first change of leader. Exits with 1 if a measurement failed.
  */
 public final class LeaderChanges {
+    private static final String LIGHT_LOAD = "-x 1 -y 3 -f persistent -c 100 -r 500 -z 3";
+    private static final String BACKLOG = "-x 2 -y 0 -s 1000 -f persistent -c 1000 -z 8";
+
     private LeaderChanges() {}
 
     /** The argument is {@code failover} or {@code restart}. */
@@ -46,17 +49,19 @@ public final class LeaderChanges {
         return part.equals("restart")
                 ? List.of(new Titled("Planned restart, 1,000 queues", new PlannedRestart(1_000)))
                 : List.of(
-                        new Titled("Leader killed", afterLoad(new Failover(3, 1))),
-                        new Titled("Leader killed that also led the catalog", afterLoad(new Failover(1, 3))));
+                        new Titled("Empty queues", afterLoad(3, LIGHT_LOAD, new Failover(3, 1))),
+                        new Titled(
+                                "Empty queues, and the catalog's leader", afterLoad(3, LIGHT_LOAD, new Failover(1, 3))),
+                        new Titled("48 queues with a backlog", afterLoad(48, BACKLOG, new Failover(3, 1))));
     }
 
-    /** First lets each node lead a queue that is published to and consumed, as in a cluster that is in use. */
-    private static Workload afterLoad(Workload workload) {
+    /** First runs a load through a ring of quorum queues, of which each node leads a third, as in a cluster that is in use. */
+    private static Workload afterLoad(int queues, String load, Workload workload) {
         return broker -> {
-            Topology ring = new Topology(broker.size());
+            Topology ring = new Topology(queues);
             Replicas.awaitNodes(broker);
             ring.declare(broker, Replicas.QUORUM);
-            Client.BATCHING.run(broker, ring, "-x 1 -y 3 -f persistent -c 100 -r 500 -z 3", line -> {});
+            Client.BATCHING.run(broker, ring, load, line -> {});
             return workload.run(broker);
         };
     }

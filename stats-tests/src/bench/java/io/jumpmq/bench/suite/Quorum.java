@@ -11,10 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The workloads for a ring of quorum queues on three nodes. The failover comes last, because a restarted node is not
- * warmed up.
- */
+/** The workloads for a ring of quorum queues on three nodes. */
 final class Quorum {
     private static final Topology RING = new Topology(48);
     private static final String LOAD = "-x 2 -s 1000 -f persistent -c 1000 -q 200 ";
@@ -27,8 +24,7 @@ final class Quorum {
                 new Titled("Quorum, at most 2,000 a second", load("-y 48 -r 1000", CPU, RATE_IN)),
                 new Titled("Quorum, 100 a second", load("-y 48 -r 50", CPU, RATE_IN, MEDIAN_CONFIRM, P99_CONFIRM)),
                 new Titled("Quorum, 100 a second, no consumer", load("-y 0 -r 50", MEDIAN_CONFIRM, P99_CONFIRM)),
-                new Titled("Quorum, no consumer", load("-y 0", CPU, RATE_IN)),
-                new Titled("Quorum, leader killed", new Failover(3, 1)));
+                new Titled("Quorum, no consumer", load("-y 0", CPU, RATE_IN)));
         Contestant.compare(
                 List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()),
                 Broker.Layout.CLUSTER,

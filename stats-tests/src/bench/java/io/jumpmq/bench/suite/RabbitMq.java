@@ -49,6 +49,7 @@ record RabbitMq(Path home) implements Product {
                 directory.resolve(node + ".conf"),
                 configuration
                         + "distribution.listener.interface = 127.0.0.1\n"
+                        + "management.http.max_body_size = 100000000\n" // For the import of 50,000 queues.
                         + "management.tcp.ip = 127.0.0.1\n"
                         + ("management.tcp.port = " + ports.management() + "\n")
                         + (nodes.size() > 1 ? "cluster_formation.classic_config.nodes.1 = n1@localhost\n" : ""));
