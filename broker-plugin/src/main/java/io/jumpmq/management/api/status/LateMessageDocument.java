@@ -152,8 +152,8 @@ public final class LateMessageDocument {
 
     /** The command is in parentheses, because its names may need quotes of their own. */
     private static String hangAdvice(@Nullable NextCommand skip) {
-        return "If a job hangs, restart its consumer once, by force if it waits for that job. If the hang returns, a"
-                + " message causes it: skip that message "
+        return "If a job hangs, restart its consumer once. Kill the consumer's process if it does not stop."
+                + " If the hang returns, a message causes it: skip that message "
                 + (skip == null ? "with 'jumpmq queues skip', by the key of its running delivery" : "(" + skip + ")")
                 + ". A consumer with one handler then needs another restart.";
     }

@@ -96,7 +96,7 @@ class LateMessageDocumentTest {
     @EnumSource(names = {"ORDER", "QUEUE", "CONSUMER"})
     void aWaitForARunningJobEndsWithASkipIfThatJobHangsAgain(Obstacle obstacle) {
         assertThat(LateMessageDocument.remedy(late(null, obstacle, false, false), Balance.AUTO, null))
-                .contains("restart its consumer once", "'jumpmq queues skip'");
+                .contains("restart its consumer once.", "Kill the consumer's process", "'jumpmq queues skip'");
     }
 
     @Test
