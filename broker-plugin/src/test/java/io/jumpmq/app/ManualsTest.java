@@ -49,7 +49,21 @@ class ManualsTest {
     void aSharedOptionIsExplainedOnceAndNamedByItsCommands() throws IOException {
         assertThat(generated("cli-reference.md"))
                 .containsOnlyOnce("| `--cacert FILE` |")
-                .containsPattern("### jumpmq ring set\n[^#]+#shared-options\\): `--cacert FILE`");
+                .containsPattern("### jumpmq ring set\n[^#]+#shared-options\\): `--cacert`");
+    }
+
+    @Test
+    void aCommandLinksToAnEarlierOneForTheOptionsThatBothHave() throws IOException {
+        assertThat(generated("cli-reference.md"))
+                .containsOnlyOnce("| `--cluster-port PORT` |")
+                .containsPattern("## jumpmq router\n[^#]+#jumpmq-server\\): `--cluster-port`");
+    }
+
+    @Test
+    void aSubcommandIsDescribedOnceAndLinkedFromItsParent() throws IOException {
+        assertThat(generated("cli-reference.md"))
+                .containsOnlyOnce("Lists the consistent-hash exchanges of a virtual host.")
+                .contains("[`list`](#jumpmq-ring-list)");
     }
 
     @Test

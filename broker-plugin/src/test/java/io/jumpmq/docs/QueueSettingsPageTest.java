@@ -18,10 +18,13 @@ class QueueSettingsPageTest {
     private static final String INTRODUCTION = """
             # Arguments of a queue
 
-            Each setting is an argument of a declaration. A policy sets it under the same name without `x-`, if the column *Which wins* has an entry:
-            that says which value applies if [both set it](queues.md#arguments-and-policies). A star marks those that an operator policy cannot set.
-            The last column says whether you can [change the argument](../elastic/changing-a-queue.md) of an existing queue.
-            `GET /api/queue-settings` has the same table.
+            **This page is generated** from the broker's table of settings, which `GET /api/queue-settings` also returns.
+
+            - *Applies to*: "elastic queues" have the type `elastic`, or the argument `x-elastic=true`. "Quorum queues" include the type `elastic`.
+            - *Which wins*: the value that applies if an argument and a [policy](queues.md#arguments-and-policies) both set it. The policy's key is the
+              argument's name without `x-`. If the cell is empty, no policy can set it. If it has a star, an operator policy cannot.
+              With "the lower value above 0", a 0 means no limit, so the other value wins.
+            - *Can change*: whether you can [change the argument](../elastic/changing-a-queue.md) of an existing queue.
 
             | Argument | Meaning | Values | Default | Applies to | Which wins | Can change |
             |---|---|---|---|---|---|---|

@@ -32,6 +32,9 @@ public record CommandHelp(
         List<String> footer,
         List<CommandHelp> subcommands) {
 
+    static final String OPTIONS = "Options";
+    static final String COMMANDS = "Commands";
+
     /** A titled list of definitions. */
     public record Table(String title, List<Row> rows) {}
 
@@ -50,10 +53,10 @@ public record CommandHelp(
         List<String> description = lines(spec.usageMessage().description());
         List<Table> tables = List.of(
                 new Table("Arguments", arguments(spec)),
-                new Table("Options", options(spec)),
+                new Table(OPTIONS, options(spec)),
                 new Table("Verbs", rows(spec.userObject() instanceof VerbCommand verbs ? verbs.verbs() : Map.of())),
                 new Table(
-                        "Commands",
+                        COMMANDS,
                         subcommands.stream()
                                 .map(subcommand -> new Row(subcommand.name, subcommand.summary))
                                 .toList()),
