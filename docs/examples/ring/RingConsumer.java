@@ -1,0 +1,56 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.rabbitmq.client.*;
+import java.util.Map;
+import java.util.concurrent.*;
+import javax.net.ssl.SSLContext;
+
+/** Adds a queue to the ring "payments", and handles its messages in order. A second process for the same queue stands by. */
+public class RingConsumer {
+    /** Your code. It must tolerate a repeated message. If it throws, the message is retried, and the whole queue waits. */
+    static void handle(String queue, String key, byte[] body) throws Exception {
+        System.out.println(queue + " handled " + key + " " + new String(body, UTF_8));
+    }
+
+    static void consume(Channel channel, String queue) throws Exception {
+        channel.exchangeDeclare("payments", "x-consistent-hash", true, false, Map.of("x-ordered", true, "x-ordered-timeout", 0));
+        channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+        channel.queueBind(queue, "payments", "100"); // The binding key is the weight.
+
+        BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
+        channel.basicQos(20);
+        channel.basicConsume(queue, /* autoAck= */ false, (tag, delivery) -> deliveries.add(delivery), cancelled -> channel.abort());
+        while (channel.isOpen()) {
+            Delivery delivery = deliveries.poll(1, TimeUnit.SECONDS);
+            if (delivery != null) {
+                handle(queue, delivery.getEnvelope().getRoutingKey(), delivery.getBody());
+                channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+            }
+        }
+    }
+
+    public static void main(String[] args) throws Exception {
+        if (args.length != 1) {
+            System.err.println("usage: RingConsumer.java QUEUE");
+            System.exit(1);
+        }
+        String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
+        ConnectionFactory factory = new ConnectionFactory();
+        if (uris[0].startsWith("amqps:")) {
+            factory.useSslProtocol(SSLContext.getDefault());
+            factory.enableHostnameVerification();
+        }
+        factory.setAutomaticRecoveryEnabled(false); // The loop below reconnects, and also after a cancel or a failed handler.
+        factory.setChannelRpcTimeout(30_000);
+        for (int attempt = 0; ; attempt++) {
+            factory.setUri(uris[attempt % uris.length]);
+            // Closing the connection returns the unacknowledged messages to the queue, in their order.
+            try (Connection connection = factory.newConnection(args[0] + " consumer")) {
+                consume(connection.createChannel(), args[0]);
+            } catch (Exception e) {
+                System.err.println(e + "; connecting again in 1 s");
+            }
+            Thread.sleep(1000);
+        }
+    }
+}
