@@ -12,16 +12,6 @@ import java.util.Map;
 final class ReadmeExample {
     private ReadmeExample() {}
 
-    static void spread(Channel channel) throws Exception {
-        // In docs/ring/publishing.md
-        channel.exchangeDeclare("orders", "x-consistent-hash", true);
-        channel.queueDeclare("q1", true, false, false, null);
-        channel.queueDeclare("q2", true, false, false, null);
-        channel.queueBind("q1", "orders", "100");
-        channel.queueBind("q2", "orders", "300");
-        // End.
-    }
-
     static void declareElastic(Channel channel, byte[] body) throws Exception {
         // In README.md
         channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));

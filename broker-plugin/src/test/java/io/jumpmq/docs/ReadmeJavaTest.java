@@ -33,11 +33,22 @@ class ReadmeJavaTest {
                 blocks++;
             }
         }
-        assertThat(blocks).isEqualTo(3);
+        assertThat(blocks).isEqualTo(2);
         assertThat(code(Path.of("../README.md")))
                 .filteredOn(line -> line.startsWith("channel."))
                 .as("lines of a client's Java")
                 .hasSize(2);
+    }
+
+    /** RingExampleIT runs this program. */
+    @Test
+    void theRingsGuideQuotesItsConsumer() throws IOException {
+        List<String> quoted = code(Path.of("../docs/ring/publishing.md")).stream()
+                .filter(line -> line.startsWith("channel."))
+                .toList();
+
+        assertThat(quoted).hasSize(3);
+        assertThat(code(Path.of("../docs/examples/ring/RingConsumer.java"))).containsSequence(quoted);
     }
 
     /** {@link ReadmeIT} runs these programs. */
@@ -57,16 +68,13 @@ class ReadmeJavaTest {
     void theExampleRuns() throws Exception {
         ReadmeExample.embed(new ConnectionFactory(), (Connection connection) -> {
             Channel channel = connection.createChannel();
-            ReadmeExample.spread(channel);
             channel.exchangeDeclare("jobs", "fanout", true);
-            ReadmeExample.declareElastic(channel, new byte[0]);
             channel.confirmSelect();
-            for (int i = 0; i < 500; i++) {
-                channel.basicPublish("orders", "order-" + i, null, new byte[0]);
-            }
+            ReadmeExample.declareElastic(channel, new byte[0]); // Unroutable, until the queue is bound.
+            channel.queueBind("jobs", "jobs", "");
+            ReadmeExample.declareElastic(channel, new byte[0]);
             channel.waitForConfirmsOrDie(10_000);
-            assertThat(channel.messageCount("q1") + channel.messageCount("q2")).isEqualTo(500);
-            assertThat(channel.messageCount("q1")).as("one share of four").isBetween(85L, 165L);
+            assertThat(channel.messageCount("jobs")).isEqualTo(1);
         });
     }
 }
