@@ -31,12 +31,8 @@ class ReadmeIT {
     /** The tour's cluster takes the 40 ports from this one on, which lie below those of {@link Ports}. */
     private static final int CLUSTER_PORTS = 19_800;
 
-    /**
-     * The pages in the order in which they run. The README's tour uses the server of its first command, and later pages
-     * restart it with other settings.
-     */
+    /** The guides in the order in which they run. Some restart the server with other settings. */
     private static final List<String> PAGES = List.of(
-            "README.md",
             "exchange-core/README.md",
             "docs/ring/publishing.md",
             "docs/reference/queues.md",
@@ -90,16 +86,32 @@ class ReadmeIT {
     }
 
     @Test
-    void everyExamplePrintsWhatThePageShows() throws Exception {
-        for (String name : List.of("jumpmq", "docs", "broker-plugin", "stats-tests")) {
-            Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
-        }
-        assertThat(examples("README.md")).as("the tour").hasSizeGreaterThan(6);
-        List<Example> examples = new ArrayList<>(List.of(new Example("./jumpmq server", List.of())));
+    void theTourPrintsWhatTheReadmeShowsAndCleansUp() throws Exception {
+        List<Example> tour = examples("README.md");
+        assertThat(tour).hasSizeGreaterThan(6);
+
+        follow(tour);
+
+        assertThat(run(new Example("./jumpmq problems", List.of()))).contains("No problems.");
+    }
+
+    @Test
+    void everyExamplePrintsWhatItsGuideShows() throws Exception {
+        List<Example> examples = new ArrayList<>();
         for (String page : PAGES) {
             examples.addAll(examples(page));
         }
         assertThat(examples).hasSizeGreaterThan(15).anyMatch(Example::isServer);
+
+        follow(examples);
+    }
+
+    /** Starts a server, as the README's first command does, and then runs the examples. */
+    private void follow(List<Example> examples) throws Exception {
+        for (String name : List.of("jumpmq", "docs", "broker-plugin", "stats-tests")) {
+            Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
+        }
+        server = start(new Example("./jumpmq server", List.of()));
         for (Example example : examples) {
             if (example.isServer()) {
                 stop();
@@ -125,6 +137,7 @@ class ReadmeIT {
         builder.environment().put("JUMPMQ_PROMETHEUS_TCP_PORT", "0");
         builder.environment().put("JUMPMQ_URI", "http://localhost:" + http);
         builder.environment().put("JUMPMQ_AMQP_URI", "amqp://localhost:" + amqp);
+        builder.environment().put("AMQP_URI", "amqp://localhost:" + amqp);
         builder.environment()
                 .put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true " + ProcessLogs.ASSERTIONS);
         builder.environment().put("BASE", Integer.toString(CLUSTER_PORTS));
