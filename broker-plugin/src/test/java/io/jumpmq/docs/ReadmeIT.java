@@ -37,7 +37,7 @@ class ReadmeIT {
             "docs/ring/publishing.md",
             "docs/reference/queues.md",
             "docs/reference/ring-file.md",
-            "docs/reference/command-line.md",
+            "docs/start/install.md",
             "docs/operate/backup.md",
             "docs/operate/security.md");
 
