@@ -204,6 +204,24 @@ class DeadLetterTest {
     }
 
     @Test
+    void theKeyThatAQueueNamesReplacesTheKeysOfCcAndBcc() throws Exception {
+        for (String header : List.of("CC", "BCC")) {
+            String copy = broker.queue();
+            String dead = broker.queue();
+            String queue = queueTo(dead);
+            AMQP.BasicProperties copied = new AMQP.BasicProperties.Builder()
+                    .headers(Map.of(header, List.of(copy)))
+                    .build();
+            broker.channel().basicPublish("", queue, copied, bytes("m"));
+
+            rejectNext(queue);
+
+            assertThat(broker.next(dead).getBody()).isEqualTo(bytes("m"));
+            assertThat(broker.drain(copy)).as(header).hasSize(1);
+        }
+    }
+
+    @Test
     void aRepeatedDeathInTheSameQueueForTheSameReasonRaisesItsCount() throws Exception {
         String dead = broker.queue();
         String queue = queueTo(dead);

@@ -118,7 +118,7 @@ public final class DeadLetter {
      *
      * @param queue the queue in which the message died
      * @param exchange the dead-letter exchange
-     * @param routingKey the new routing key; null to keep the original keys, including the CC header
+     * @param routingKey the new routing key; null to keep the original keys, including those in the CC and BCC headers
      * @param failures the number of failed deliveries from a quorum queue; otherwise 0
      */
     public static DeadLetter of(
@@ -148,6 +148,9 @@ public final class DeadLetter {
         changes.put(PATH, path.isEmpty() ? null : List.copyOf(path));
         if (routingKey != null) {
             changes.put("CC", null);
+            if (headers.get("BCC") instanceof List) {
+                changes.put("BCC", null);
+            }
         }
         MessageHeader header = dead.header().ofDeadLetter(changes, nowMillis);
         byte[] key = routingKey == null ? dead.routingKey() : routingKey.getBytes(UTF_8);
