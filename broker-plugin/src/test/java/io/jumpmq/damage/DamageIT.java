@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Damages directories that {@code kill -9} has left, each in one place, and starts a broker on them. As {@code
- * docs/operate/backup.md} promises, the broker must refuse the directory and name the place, or serve it whole, or
+ * docs/operate/disks.md} promises, the broker must refuse the directory and name the place, or serve it whole, or
  * quarantine and report the damaged messages. {@code jumpmq store check} must predict which.
  *
  * <p>{@code -Ddamage.rounds=…}, {@code -Ddamage.bases=…} and {@code -Ddamage.seed=…} choose more or other rounds, and

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the table in {@code docs/operate/backup.md} promises for a piece of damage.
+ * What the table in {@code docs/internals/store-format.md} promises for a piece of damage.
  *
  * @param outcomes the allowed outcomes. There may be several, because the table does not say exactly what is flushed,
  *     or what undocumented files contain

@@ -2,8 +2,8 @@ package io.jumpmq.broker.queue.backlog;
 
 /**
  * The limits on an elastic queue's internal structures. They are not settings: a broker always uses the {@link #DEFAULT}, and
- * simulations choose small ones, so that the code beyond each limit runs all the time. Each must be at least 2. The manual
- * says what happens beyond each: {@code docs/operate/sizing.md}.
+ * simulations choose small ones, so that the code beyond each limit runs all the time. Each must be at least 2. One page
+ * says what happens beyond each: {@code docs/internals/memory.md}.
  *
  * @param lines once the tenants together have waiting messages in this many buckets, a tenant gets no more than its share
  * @param tenantNumbers how many tenants the log's index can tell apart
