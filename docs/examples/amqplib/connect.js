@@ -1,4 +1,5 @@
 // connect.js
+const {hostname} = require('node:os');
 const {setTimeout: sleep} = require('node:timers/promises');
 const amqp = require('amqplib');
 
@@ -6,11 +7,12 @@ const uris = (process.env.AMQP_URI ?? 'amqp://localhost').split(',');
 const report = error => console.error(error.message);
 
 // Calls use(channel). If that fails, connects to the next node and calls it again.
-module.exports = async function withChannel(use) {
+module.exports = async function withChannel(name, use) {
+  const clientProperties = {connection_name: `${name} ${process.pid}@${hostname()}`};
   for (let attempt = 0; ; attempt++) {
     let connection;
     try {
-      connection = await amqp.connect(uris[attempt % uris.length], {timeout: 10_000});
+      connection = await amqp.connect(uris[attempt % uris.length], {timeout: 10_000, clientProperties});
       connection.on('error', report); // An error without a listener would end the process.
       const channel = await connection.createConfirmChannel();
       channel.on('error', report);

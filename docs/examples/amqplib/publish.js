@@ -5,7 +5,7 @@ const withChannel = require('./connect');
 const keys = Array.from({length: 100}, (_, n) => `customer-${n % 10}.order-${n}`);
 const unconfirmed = process.argv.slice(2).map(event => ({event, id: randomUUID()}));
 
-withChannel(async channel => {
+withChannel('publisher', async channel => {
   let returned = 0;
   channel.on('return', () => returned++); // A message that reaches no queue returns before its confirm.
   while (unconfirmed.length > 0) {

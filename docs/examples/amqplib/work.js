@@ -27,7 +27,7 @@ async function processMessage(channel, message, handler) {
   }
 }
 
-withChannel(async channel => {
+withChannel('worker', async channel => {
   await channel.prefetch(HANDLERS);
   try {
     await new Promise((done, fail) => {

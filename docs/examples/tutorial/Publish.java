@@ -3,11 +3,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.rabbitmq.client.*;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.util.*;
 import java.util.concurrent.*;
 import javax.net.ssl.SSLContext;
 
 public class Publish implements AutoCloseable {
+    static final String NAME = "publisher " + ManagementFactory.getRuntimeMXBean().getName(); // PID@HOST
     static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(4); // The queue remembers an id for five.
 
     private final String[] uris;
@@ -57,7 +59,7 @@ public class Publish implements AutoCloseable {
         }
         factory.setUri(uri);
         factory.setChannelRpcTimeout(30_000);
-        connection = factory.newConnection();
+        connection = factory.newConnection(NAME);
         channel = connection.createChannel();
         broken = new CompletableFuture<>();
         channel.addShutdownListener(broken::complete);

@@ -1,5 +1,5 @@
 # publish.py
-import itertools, os, sys, time, uuid
+import itertools, os, socket, sys, time, uuid
 import pika
 
 PATIENCE_SECONDS = 240  # Less than the five minutes for which the queue remembers an id.
@@ -30,6 +30,7 @@ class Publisher:
     def connect(self):
         node = pika.URLParameters(next(self.uris))
         node.heartbeat, node.blocked_connection_timeout = 15, 30  # These end the wait for a silent or full node.
+        node.client_properties = {'connection_name': f'publisher {os.getpid()}@{socket.gethostname()}'}
         self.connection = pika.BlockingConnection(node)
         self.channel = self.connection.channel()
         self.channel.confirm_delivery()

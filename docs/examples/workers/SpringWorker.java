@@ -2,6 +2,7 @@
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.*;
 import java.time.Duration;
@@ -72,16 +73,22 @@ public class SpringWorker {
         return factory;
     }
 
+    @Bean
+    static ConnectionNameStrategy connectionName() {
+        return connections -> "worker " + ManagementFactory.getRuntimeMXBean().getName(); // PID@HOST
+    }
+
     // Spring Boot supplies the rest. Set spring.lifecycle.timeout-per-shutdown-phase to the longest job there.
 
     @Bean
-    static CachingConnectionFactory connections() throws Exception {
+    static CachingConnectionFactory connections(ConnectionNameStrategy name) throws Exception {
         String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
         var connections = new CachingConnectionFactory();
         if (uris[0].startsWith("amqps:")) {
             connections.getRabbitConnectionFactory().useSslProtocol(SSLContext.getDefault());
             connections.getRabbitConnectionFactory().enableHostnameVerification();
         }
+        connections.setConnectionNameStrategy(name);
         connections.setUri(uris[0]);
         connections.setAddresses(Stream.of(uris).map(uri -> uri.replaceAll("^.*(//|@)|/.*", "")).toList());
         return connections;

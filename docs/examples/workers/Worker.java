@@ -3,6 +3,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.rabbitmq.client.*;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.*;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.concurrent.*;
 import javax.net.ssl.SSLContext;
 
 public class Worker {
+    static final String NAME = "worker " + ManagementFactory.getRuntimeMXBean().getName(); // PID@HOST
     static final int HANDLERS = 20;
     static final long LEASE_MS = Long.parseLong(System.getenv().getOrDefault("LEASE_MS", "30000"));
     static final Duration LONGEST_JOB = Duration.ofMinutes(10);
@@ -108,7 +110,7 @@ public class Worker {
         try {
             for (int attempt = 0; !STOPPING.isDone(); attempt++) {
                 factory.setUri(uris[attempt % uris.length]);
-                try (Connection connection = factory.newConnection()) {
+                try (Connection connection = factory.newConnection(NAME)) {
                     work(connection.createChannel());
                 } catch (IOException | TimeoutException | ShutdownSignalException e) {
                     System.err.println(e + "; connecting again in 1 s");

@@ -1,5 +1,5 @@
 # worker.py
-import os, signal, sys, time, urllib.error, urllib.request
+import os, signal, socket, sys, time, urllib.error, urllib.request
 from concurrent.futures import ThreadPoolExecutor
 import pika
 
@@ -62,6 +62,8 @@ def work(connection, pool):
 
 
 nodes = [pika.URLParameters(uri) for uri in os.environ.get('AMQP_URI', 'amqp://localhost').split(',')]
+for node in nodes:
+    node.client_properties = {'connection_name': f'worker {os.getpid()}@{socket.gethostname()}'}
 while not stopping:
     try:
         with pika.BlockingConnection(nodes) as connection:

@@ -102,6 +102,11 @@ class WorkersPageTest {
     @ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
     void aWorkerBacksOffExtendsALongJobAndFinishesItOnSigterm(String program) throws Exception {
         Process worker = start(program, TIMEOUT_MILLIS);
+        await().untilAsserted(() -> assertThat(api.get("connections")
+                        .json()
+                        .at("/0/client_properties/connection_name")
+                        .asText())
+                .startsWith("worker " + worker.pid() + "@"));
         Channel channel = connect();
 
         channel.basicPublish("jobs", "a.1", null, "refused".getBytes(UTF_8));
