@@ -28,16 +28,16 @@ class ElasticPageTest {
     private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
 
     private static void declare(Channel channel) throws Exception {
-        channel.queueDeclare("orders", true, false, false, Map.of("x-queue-type", "elastic"));
-        channel.exchangeDeclare("orders", "fanout", true);
-        channel.queueBind("orders", "orders", "");
+        channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
+        channel.exchangeDeclare("jobs", "fanout", true);
+        channel.queueBind("jobs", "jobs", "");
     }
 
     private static void consume(Channel channel, String id, DeliverCallback onDelivery, CancelCallback onCancel)
             throws Exception {
         declare(channel);
         channel.basicQos(20);
-        channel.basicConsume("orders", false, Map.of("x-member-id", id), onDelivery, onCancel);
+        channel.basicConsume("jobs", false, Map.of("x-member-id", id), onDelivery, onCancel);
     }
 
     @Test
@@ -52,7 +52,7 @@ class ElasticPageTest {
     }
 
     @Test
-    void theJavaExampleUsesTheCustomerAsTheMessageKey() throws Exception {
+    void theJavaExampleUsesTheOrderAsTheMessageKey() throws Exception {
         try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
             ConnectionFactory factory = new ConnectionFactory();
             factory.setUri(broker.uri());
@@ -61,20 +61,20 @@ class ElasticPageTest {
                 declare(channel);
                 publish(channel, new byte[] {1});
                 publish(channel, new byte[] {2});
-                channel.basicPublish("orders", "customer-7", PERSISTENT_BASIC, new byte[] {3});
+                channel.basicPublish("jobs", "acme.order-18", PERSISTENT_BASIC, new byte[] {3});
                 BlockingQueue<byte[]> bodies = new LinkedBlockingQueue<>();
                 consume(channel, "worker", (tag, delivery) -> bodies.add(delivery.getBody()), tag -> {});
 
                 assertThat(bodies.poll(30, TimeUnit.SECONDS)).containsExactly(1);
                 assertThat(bodies.poll(30, TimeUnit.SECONDS))
-                        .as("another customer passes the one whose message is unacknowledged")
+                        .as("another order passes the one whose message is unacknowledged")
                         .containsExactly(3);
             }
         }
     }
 
     private static void publish(Channel channel, byte[] body) throws Exception {
-        channel.basicPublish("orders", "customer-42", PERSISTENT_BASIC, body);
+        channel.basicPublish("jobs", "acme.order-17", PERSISTENT_BASIC, body);
     }
 
     @Test
