@@ -767,6 +767,7 @@
       <properties>
         <included.tests>sweep</included.tests>
         <excluded.tests>long | timed</excluded.tests>
+        <short.tests.tier>4</short.tests.tier>
         <test.warning.seconds>none</test.warning.seconds>
       </properties>
     </profile>

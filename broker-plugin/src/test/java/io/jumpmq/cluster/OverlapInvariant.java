@@ -44,8 +44,10 @@ final class OverlapInvariant {
     /** Call it whenever all clients have read what the brokers have sent. */
     void check(List<WorkClient> clients) {
         clients.stream()
-                .filter(worker -> runsReplacedLeader(worker.node, worker.queue()))
-                .forEach(worker -> replacedMillis.put(new Replica(worker.node, worker.queue()), cluster.nowMillis()));
+                .map(worker -> new Replica(worker.node, worker.queue()))
+                .distinct()
+                .filter(replica -> runsReplacedLeader(replica.node(), replica.queue()))
+                .forEach(replica -> replacedMillis.put(replica, cluster.nowMillis()));
         Map<Delivery, Start> earlier = starts;
         starts = new LinkedHashMap<>();
         Map<Place, List<Delivery>> places = new HashMap<>();
