@@ -26,6 +26,9 @@ public final class NamePattern {
     private static final int REPEATS_PER_STEP = 16;
     private static final int CHECKPOINTS_PER_STEP = 4;
 
+    /** The steps that a pattern without its leading repeat may take for each character of a name. */
+    private static final int STEPS_WITHOUT_REPEAT = 8;
+
     private static final int SHOWN = 40;
 
     /** A {@code .*} that no quantifier follows, also not behind a comment or an empty quotation. */
@@ -34,13 +37,19 @@ public final class NamePattern {
     private final String text;
     private final Pattern pattern;
     private final RequiredText required;
+
+    /** See {@link LeadingRepeat}. Like the required text, it only rules names out, so it changes no result. */
+    private final @Nullable Pattern withoutRepeat;
+
     private final int checkpointSteps;
 
-    private NamePattern(String text, Pattern pattern, RequiredText required, int checkpointSteps) {
+    private NamePattern(
+            String text, Pattern pattern, RequiredText required, @Nullable Pattern withoutRepeat, int checkpointSteps) {
         this.checkpointSteps = checkpointSteps;
         this.text = text;
         this.pattern = pattern;
         this.required = required;
+        this.withoutRepeat = withoutRepeat;
     }
 
     /**
@@ -72,6 +81,7 @@ public final class NamePattern {
                     text,
                     compile(text, translation, flags | Pattern.UNIX_LINES),
                     RequiredText.of(translation, (flags & Pattern.CASE_INSENSITIVE) != 0),
+                    compileWithoutRepeat(text, flags | Pattern.UNIX_LINES),
                     1 + translation.mostRepeats() / REPEATS_PER_STEP);
         } catch (PatternSyntaxException e) {
             throw new PatternSyntaxException(e.getDescription(), text, Math.min(e.getIndex(), text.length()));
@@ -84,6 +94,11 @@ public final class NamePattern {
         return LEADING_WILDCARD.matcher(text).lookingAt()
                 ? Pattern.compile(PcreSyntax.toJava(text.substring(2)).java(), flags)
                 : whole;
+    }
+
+    private static @Nullable Pattern compileWithoutRepeat(String text, int flags) {
+        String rest = LEADING_WILDCARD.matcher(text).lookingAt() ? null : LeadingRepeat.shorten(text);
+        return rest == null ? null : Pattern.compile(PcreSyntax.toJava(rest).java(), flags);
     }
 
     static String shortened(String text) {
@@ -117,16 +132,28 @@ public final class NamePattern {
     /** As {@link #search(String)} with another limit. It reports the steps that the search has taken. */
     boolean search(String name, int maxSteps, IntConsumer taken) throws TooCostlyException {
         RequiredText.Search literals = required.in(name);
+        Steps firstSteps = new Steps(name, STEPS_WITHOUT_REPEAT * (name.length() + 1), checkpointSteps);
         Steps steps = new Steps(name, maxSteps, checkpointSteps);
         try {
-            // With transparent bounds, each lookahead asks the text for its length.
-            return literals.isFound()
-                    && pattern.matcher(steps).useTransparentBounds(true).find();
+            return literals.isFound() && !isRuledOut(firstSteps) && find(pattern, steps);
         } catch (NoMoreStepsException | StackOverflowError e) {
             throw new TooCostlyException(this);
         } finally {
-            taken.accept(literals.steps() + steps.taken());
+            taken.accept(literals.steps() + firstSteps.taken() + steps.taken());
         }
+    }
+
+    private boolean isRuledOut(Steps steps) {
+        try {
+            return withoutRepeat != null && !find(withoutRepeat, steps);
+        } catch (NoMoreStepsException | StackOverflowError e) {
+            return false; // The whole pattern decides.
+        }
+    }
+
+    private static boolean find(Pattern pattern, Steps name) {
+        // With transparent bounds, each lookahead asks the text for its length.
+        return pattern.matcher(name).useTransparentBounds(true).find();
     }
 
     /** Whether the name matches. A match that exceeds the step limit fails, as it does at RabbitMQ's match limit. */

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Looking for a pattern's literal text first saves work, and changes no result. */
+/** Looking for a pattern's literal text first, or leaving out its leading repeat, saves work and changes no result. */
 class RequiredTextTest {
     private static final List<String> CHARACTERS = List.of("a", "a", "b", "b", "A", "1", ".", "\n", "é", "É", "😀");
 
@@ -23,6 +23,9 @@ class RequiredTextTest {
     private static final List<String> GROUPS = words("( ( (?: (?i: (?-i: (?> (?= (?! (?<= (?<! (?<n>");
     private static final List<String> QUANTIFIERS =
             words("? * + + ?? *? +? ?+ ++ {0} {00,1} {1} {2} {1,} {1,2}? {01} {1}{0} (?#c)* \\E?");
+
+    private static final List<String> LEADING_REPEATS = words(
+            ".+ .+? \\w+ \\D* [ab]+ [^a]* [a\\]]+ []a]+ [^]a]+ (.+) (.*) (\\w+?) (.+a) (.+|b) (?s).+ (?i)[a]+ (?i)([a]*)");
 
     private static List<String> words(String text) {
         return List.of(text.split(" ", -1));
@@ -112,6 +115,48 @@ class RequiredTextTest {
         assertThat(NameSearch.fits(NamePattern.of(text), name, steps::set)).isFalse();
 
         assertThat(steps.get()).isLessThan(name.length());
+    }
+
+    @Test
+    void aPatternWithALeadingRepeatMatchesTheSameNamesAsTheMatcherAlone() {
+        Seeds.from(1, 5).stream().forEach(RequiredTextTest::compareWithLeadingRepeat);
+    }
+
+    private static void compareWithLeadingRepeat(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        int shortened = 0;
+        for (int i = 0; i < 2_000; i++) {
+            String text = any(LEADING_REPEATS, random)
+                    + (random.nextInt(4) == 0 ? any(QUANTIFIERS, random) : "")
+                    + pattern(random, 0);
+            Pattern reference;
+            try {
+                reference = Pattern.compile(PcreSyntax.toJava(text).java(), Pattern.UNIX_LINES);
+            } catch (PatternSyntaxException e) {
+                continue;
+            }
+            shortened += LeadingRepeat.shorten(text) == null ? 0 : 1;
+            NamePattern pattern = NamePattern.of(text);
+            for (int j = 0; j < 50; j++) {
+                String name = name(random);
+                assertThat(pattern.fits(name))
+                        .as("-Dseed=%d: '%s' on '%s'", seed, text, name)
+                        .isEqualTo(reference.matcher(name).find());
+            }
+        }
+        assertThat(shortened).as("-Dseed=%d", seed).isGreaterThan(500);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {".+[0-9]$", ".+?\\d+$", "(.+)[0-9]$", "(.*)\\d$", "[\\w.]+\\d$", "\\S*[A-Z]", "(?i).+([0-9])$"})
+    void aPatternWithoutLiteralTextTakesStepsInProportionToTheName(String text) {
+        String name = "company.billing.".repeat(15) + "tenant-17.error";
+        AtomicInteger steps = new AtomicInteger();
+
+        assertThat(NameSearch.fits(NamePattern.of(text), name, steps::set)).isFalse();
+
+        assertThat(steps.get()).isLessThan(4 * name.length());
     }
 
     @Test
