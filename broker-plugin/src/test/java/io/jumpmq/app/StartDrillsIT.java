@@ -145,6 +145,7 @@ class StartDrillsIT extends DrillScenario {
 
     @Drill(refusals = "the start cannot finish")
     @Tag("sweep")
+    @ExpectedLog("Exiting with code 5")
     void aPluginWhoseBindHangsIsRemoved() throws Exception {
         Path jar = Files.createDirectory(folder.resolve("plugins")).resolve("stuck.jar");
         new PluginJars(Files.createDirectory(folder.resolve("build"))).routing(jar, "x-stuck", "");
