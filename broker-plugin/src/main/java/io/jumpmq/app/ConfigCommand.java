@@ -47,15 +47,16 @@ final class ConfigCommand implements Callable<Integer> {
             name = "check",
             description = {
                 "Checks a configuration as 'jumpmq server --config FILE' would read it, and reports all problems at once.",
-                "The check covers conf.d, the environment, and the certificates, secrets, plugins and definitions"
-                        + " that the file names. Definitions are checked as for a new node. It"
-                        + " opens no port and writes no file."
+                "The check covers conf.d, the environment, and the certificates, secrets, plugins and definitions that the file names."
+                        + " It checks the definitions as if a new node were loading them. It opens no port and writes no file."
             },
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit codes:%n",
             exitCodeList = {"0:no errors; there may be warnings", "2:the server would not start"})
     int check(
-            @Parameters(paramLabel = "FILE", description = "The configuration file, or a directory of them.")
+            @Parameters(
+                            paramLabel = "FILE",
+                            description = "A configuration file, or a directory of configuration files.")
                     Path file) {
         Map<String, String> environment = System.getenv();
         Settings settings = ProcessOptions.sources(file, environment).buildLeniently();

@@ -65,8 +65,8 @@ final class ProcessOptions {
     @Option(
             names = "--join",
             paramLabel = "HOST:PORT",
-            description =
-                    "Cluster address of an existing node, or several with commas. A router needs it; a new node without it founds its own cluster.")
+            description = "Cluster address of an existing node, or several addresses separated by commas."
+                    + " A router requires this option. Without it, a new node starts its own cluster.")
     private @Nullable String join;
 
     /** The address for all listeners; null if each has its own. */

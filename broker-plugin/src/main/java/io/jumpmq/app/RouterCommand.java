@@ -19,7 +19,8 @@ import picocli.CommandLine.Option;
         name = "router",
         description = {
             "Runs a router until it receives SIGTERM or Ctrl-C.",
-            "A router accepts clients near them, routes by the cluster's catalog and forwards to the nodes. It stores nothing.",
+            "A router runs close to its clients, routes their messages by the cluster's exchanges and bindings, and forwards them to the nodes."
+                    + " It stores nothing.",
             "See docs/operate/cluster.md."
         },
         mixinStandardHelpOptions = true,
@@ -34,7 +35,7 @@ final class RouterCommand implements Callable<Integer> {
     @Option(
             names = "--region",
             paramLabel = "NAME",
-            description = "The router's site. Gossip prefers routers of the same region.")
+            description = "The router's location. Routers prefer to exchange updates with routers in the same region.")
     private String region = "";
 
     /** The command line of this command, with its subcommands. */

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         name = "cluster",
         description = {
             "Shows and changes cluster membership.",
-            "Send these commands to any running node of the cluster.",
+            "Each command goes to the target node, which is the running node that --uri names.",
             "See docs/operate/cluster.md."
         },
         mixinStandardHelpOptions = true,
@@ -54,7 +54,7 @@ final class ClusterCommands {
                             names = "--format",
                             paramLabel = "text|json",
                             defaultValue = "text",
-                            description = "Output format. Default: text.")
+                            description = "Output format: text (default) or json.")
                     Format format,
             @Mixin Connect connect) {
         JsonNode status = client(connect).get(ManagementClient.path("cluster"));
@@ -93,11 +93,14 @@ final class ClusterCommands {
             name = "join",
             description = {
                 "Makes the target node join the cluster of another node.",
-                "The node must have a cluster port and must not be clustered with other nodes. Joining deletes its data; confirm that with --discard."
+                "The node must have a cluster port and must not be clustered with other nodes."
+                        + " Joining deletes the target node's data, which you confirm with --discard."
             },
             mixinStandardHelpOptions = true)
     int join(
-            @Parameters(paramLabel = "HOST:PORT", description = "The cluster port of a node of that cluster.")
+            @Parameters(
+                            paramLabel = "HOST:PORT",
+                            description = "The host and cluster port of any node in the cluster to join.")
                     String contact,
             @Option(names = "--discard", description = "Delete all queues, messages and users of the joining node.")
                     boolean discard,
@@ -133,7 +136,7 @@ final class ClusterCommands {
             name = "forget",
             description = {
                 "Removes a permanently lost node from the cluster. Lists the queues that will be deleted and asks first.",
-                "If its disk turns up later, 'jumpmq store recover' gives access to the messages on it."
+                "If you get the node's disk back later, 'jumpmq store recover' gives access to the messages on it."
             },
             mixinStandardHelpOptions = true)
     int forget(
@@ -156,7 +159,8 @@ final class ClusterCommands {
 
     @Command(
             name = "transfer-leader",
-            description = "Makes another node the leader, for example before maintenance. Clients are not affected.",
+            description =
+                    "Makes another node the cluster's leader, for example before maintenance. Clients are not affected.",
             mixinStandardHelpOptions = true)
     int transfer(
             @Parameters(paramLabel = "NODE", description = "The node's name.") String node, @Mixin Connect connect) {

@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
         name = "move",
         description = {
             "Moves a queue with its messages to another node, and waits for the move to finish.",
-            "Clients stay connected, and no key moves to another queue. Interrupting the command does not stop the move;",
-            "a move to the queue's present node does."
+            "Clients stay connected, and no key moves to another queue. Interrupting the command does not stop the move.",
+            "To cancel the move, run the command again with the queue's current node."
         },
         mixinStandardHelpOptions = true)
 final class ClusterMoveCommand implements Callable<Integer> {
@@ -55,7 +55,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
             names = "--format",
             paramLabel = "text|json",
             defaultValue = "text",
-            description = "Output format. Default: text.")
+            description = "Output format: text (default) or json.")
     private Format format = Format.text;
 
     @Mixin

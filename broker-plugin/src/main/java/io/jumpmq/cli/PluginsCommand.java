@@ -146,8 +146,9 @@ final class PluginsCommand {
 
     @Command(
             name = "enable",
-            description = "Succeeds for RabbitMQ plugins whose function is built in, and exits with 2 for any other."
-                    + " Changes nothing and needs no running node.",
+            description =
+                    "Succeeds for RabbitMQ plugins whose function is built in, and exits with 2 for any other plugin."
+                            + " Changes nothing and needs no running node.",
             mixinStandardHelpOptions = true)
     int enable(
             @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,

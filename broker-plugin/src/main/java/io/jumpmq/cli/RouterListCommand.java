@@ -19,7 +19,8 @@ import picocli.CommandLine.Option;
 /** {@code jumpmq router list}: lists a cluster's routers. */
 @Command(
         name = "list",
-        description = "Lists the cluster's routers. LAG is the number of catalog log entries that a router lacks.",
+        description =
+                "Lists the cluster's routers. The column LAG shows how many entries of the cluster's metadata log a router has yet to apply.",
         mixinStandardHelpOptions = true)
 public final class RouterListCommand implements Callable<Integer> {
     private static final List<String> FIELDS = List.of("name", "state", "region", "lag", "address", "version");

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "backup",
         description = {
-            "Copies the data of a running node, as it is at one moment, and verifies the copy.",
+            "Takes a point-in-time copy of a running node's data, and verifies the copy.",
             "The copy is a data directory. Needs the administrator tag."
         },
         mixinStandardHelpOptions = true)

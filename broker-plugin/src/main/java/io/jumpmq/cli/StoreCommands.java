@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "store",
         description =
-                "Checks, repairs, recovers, migrates or dumps the data directory of a stopped node, or backs up a running one.",
+                "Checks, repairs, recovers, migrates or dumps the data directory of a stopped node, or backs up a running node.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class StoreCommands {
@@ -63,7 +63,7 @@ final class StoreCommands {
                             names = "--format",
                             paramLabel = "text|json",
                             defaultValue = "text",
-                            description = "Output format. Default: text.")
+                            description = "Output format: text (default) or json.")
                     Format format) {
         return with(directory, store -> {
             Report report = store.check();
@@ -155,7 +155,7 @@ final class StoreCommands {
             mixinStandardHelpOptions = true)
     int repair(
             @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory,
-            @Option(names = "--yes", description = "Does not ask for confirmation.") boolean yes) {
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes) {
         return with(directory, store -> {
             Report report = store.check();
             if (report.isGood()) {
@@ -180,11 +180,12 @@ final class StoreCommands {
 
     @Command(
             name = "migrate",
-            description = "Converts the directory to this release's format. The first start does the same.",
+            description =
+                    "Converts the directory to this release's format. A node also does this when it first starts with a new release.",
             mixinStandardHelpOptions = true)
     int migrate(
             @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory,
-            @Option(names = "--dry-run", description = "Only lists what the upgrade will change.") boolean dryRun) {
+            @Option(names = "--dry-run", description = "Only list what the conversion would change.") boolean dryRun) {
         return with(directory, store -> {
             List<String> changes = store.migrate(dryRun);
             changes.forEach(change -> console.print(change + "\n"));
@@ -201,7 +202,7 @@ final class StoreCommands {
     @Command(
             name = "mark-restored",
             description = {
-                "Marks a cluster node's directory as restored, so that the node does not vote before it knows what it has missed.",
+                "Marks a cluster node's directory as restored, so that the node does not vote in elections until it knows which changes it has missed.",
                 "Run it before the first start on a snapshot or a file copy. 'store backup' marks its copies itself."
             },
             mixinStandardHelpOptions = true)
@@ -209,7 +210,7 @@ final class StoreCommands {
             @Option(
                             names = "--new-address",
                             description =
-                                    "Let the directory replace its node at another host or cluster port. That node must be gone for good.")
+                                    "Let the restored node start at another host or cluster port. The node at the old address must be permanently gone.")
                     boolean hasNewAddress,
             @Parameters(paramLabel = "DIRECTORY", description = "The data directory.") Path directory) {
         return with(directory, store -> {

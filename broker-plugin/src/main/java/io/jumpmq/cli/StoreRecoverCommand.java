@@ -24,8 +24,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "recover",
         description = {
-            "Makes a stopped node, or one node's backup, the only member of a new cluster, after a majority is lost for good.",
-            "It first lists what each queue keeps, and asks. With several directories, it only tells which is the newest."
+            "Makes a stopped node, or one node's backup, the only member of a new cluster."
+                    + " Use it when a majority of the nodes is permanently lost.",
+            "It first lists how many messages each queue keeps, and asks for confirmation."
+                    + " With several directories, it only reports which directory is the newest."
         },
         mixinStandardHelpOptions = true)
 final class StoreRecoverCommand implements Callable<Integer> {
@@ -34,7 +36,7 @@ final class StoreRecoverCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DIRECTORY", arity = "1..*", description = "The data directory.")
     private List<Path> directories = List.of();
 
-    @Option(names = "--yes", description = "Does not ask for confirmation.")
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean yes;
 
     StoreRecoverCommand(Console console) {

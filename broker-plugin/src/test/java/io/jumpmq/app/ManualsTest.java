@@ -60,6 +60,22 @@ class ManualsTest {
     }
 
     @Test
+    void exitCodesAndInheritedOptionsAreStatedOnce() throws IOException {
+        assertThat(generated("cli-reference.md"))
+                .containsOnlyOnce("| `67` |")
+                .contains("`jumpmq queues` has the same exit codes as [`jumpmq ctl`](#jumpmq-ctl).")
+                .containsOnlyOnce("`--messages")
+                .contains("(#jumpmq-demo-tenants). Each of these commands accepts the options above.");
+    }
+
+    @Test
+    void namesInTheHelpBecomeCodeAndPagesBecomeLinks() throws IOException {
+        assertThat(generated("cli-reference.md"))
+                .contains("For `set-tenant`: the tenant's relative share of the consumers' time.")
+                .contains("than `--ask-above` allows", "[docs/operate/runbook.md](../operate/runbook.md)");
+    }
+
+    @Test
     void aSubcommandIsDescribedOnceAndLinkedFromItsParent() throws IOException {
         assertThat(generated("cli-reference.md"))
                 .containsOnlyOnce("Lists the consistent-hash exchanges of a virtual host.")

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -20,15 +21,23 @@ class QueueSettingsPageTest {
 
             **This page is generated** from the broker's table of settings, which `GET /api/queue-settings` also returns.
 
+            [Keys and order](../elastic/keys-and-order.md#how-consumers-share-the-keys) explains buckets and members.
+
+            - *Values*: numbers are integers, except for the multiplier. Give durations in milliseconds.
+            - *Default*: an empty cell means that the argument is not set, unless *Meaning* names a default.
             - *Applies to*: "elastic queues" have the type `elastic`, or the argument `x-elastic=true`. "Quorum queues" include the type `elastic`.
             - *Which wins*: the value that applies if an argument and a [policy](queues.md#arguments-and-policies) both set it. The policy's key is the
-              argument's name without `x-`. If the cell is empty, no policy can set it. If it has a star, an operator policy cannot.
-              With "the lower value above 0", a 0 means no limit, so the other value wins.
-            - *Can change*: whether you can [change the argument](../elastic/changing-a-queue.md) of an existing queue.
+              argument's name without `x-`. An empty cell means that no policy can set it, and a star means that operator policies cannot.
+              If one of the two values means "no limit", the other value applies.
+            - *Can change*: whether you can [change the argument](../elastic/changing-a-queue.md) of an existing queue. After a change of the key or
+              the tenant, the queue [sorts its backlog](../elastic/changing-a-queue.md#a-new-key-or-tenant) by the new keys and tenants.
 
             | Argument | Meaning | Values | Default | Applies to | Which wins | Can change |
             |---|---|---|---|---|---|---|
             """;
+
+    /** A quoted name, or the name of an argument. */
+    private static final Pattern NAME = Pattern.compile("(?<!\\w)'([^' ]+)'|\\b(x-[\\w=-]+)");
 
     @Test
     void thePageIsCurrent() throws IOException {
@@ -44,22 +53,42 @@ class QueueSettingsPageTest {
 
     private static String row(QueueSetting setting) {
         SettingRule rule = setting.rule();
-        Object plain = rule.defaultValue(false);
-        Object elastic = rule.defaultValue(true);
-        String ownKey = setting.argument().equals("x-" + setting.key()) ? "" : ", as `" + setting.key() + "`";
+        String ownKey =
+                setting.argument().equals("x-" + setting.key()) ? "" : "; the policy key is `" + setting.key() + "`";
         return Stream.of(
-                        "`" + setting.argument() + "`",
-                        setting.description(),
-                        rule.values().expected(),
-                        Objects.equals(plain, elastic)
-                                ? code(plain)
-                                : (plain == null ? "" : code(plain) + "; ") + code(elastic) + " for the type `elastic`",
+                        code(setting.argument()),
+                        NAME.matcher(setting.description()).replaceAll("`$1$2`"),
+                        values(rule.values().expected()),
+                        defaults(setting),
                         rule.fit().text(),
                         rule.precedence() == null
                                 ? ""
                                 : rule.precedence().text() + ownKey + (rule.isForOperators() ? "" : " \\*"),
                         rule.changes().text())
                 .collect(Collectors.joining(" | ", "| ", " |\n"));
+    }
+
+    /** Shortens the text that an error message has for the valid values. */
+    private static String values(String expected) {
+        if (expected.startsWith("one of ")) {
+            return code(expected.substring("one of ".length()).replace(", ", "`, `"));
+        }
+        return expected.replaceFirst("^an integer from (\\d+) to 315360000000$", "$1 ms to 10 years")
+                .replaceFirst("^an integer from ", "")
+                .replaceFirst("^an integer of at least (\\d+)$", "$1 or more");
+    }
+
+    private static String defaults(QueueSetting setting) {
+        Object plain = setting.rule().defaultValue(false);
+        Object elastic = setting.rule().defaultValue(true);
+        if (Objects.equals(plain, elastic)) {
+            return code(plain);
+        }
+        // With the usual wording, the argument would seem to be its own default.
+        if (setting.argument().equals(elastic)) {
+            return "none, but the type `elastic` uses only the message header named " + code(elastic);
+        }
+        return (plain == null ? "none" : code(plain)) + ", but " + code(elastic) + " for the type `elastic`";
     }
 
     private static String code(Object value) {

@@ -10,7 +10,7 @@ public enum Precedence {
     LOWER("the lower value"),
     LOWER_UNLESS_ZERO("the lower value above 0"),
     /** The higher value of two policies applies. */
-    LOWER_ABOVE_FLOOR("the lower value, but at least an operator policy's"),
+    LOWER_ABOVE_FLOOR("the lower value, but an operator policy sets a minimum"),
     HIGHER("the higher value");
 
     private final String text;

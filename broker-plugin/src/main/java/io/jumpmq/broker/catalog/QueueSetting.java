@@ -61,17 +61,18 @@ public enum QueueSetting {
                             type -> "\"unsupported queue type '" + type + "'\""))
                     .byDefault("classic")
                     .changes(Changes.TO_ELASTIC),
-            "A quorum queue is replicated. An elastic queue is too, and spreads keys over its consumers in order."),
+            "The queue's type. Quorum and elastic queues are replicated."
+                    + " An elastic queue also spreads keys over its consumers, and keeps each key in order."),
 
     // Keys and members.
     ELASTIC(
             "elastic",
             elastic(TRUTH).byDefault(false).changes(Changes.TO_ELASTIC),
-            "Makes a classic or quorum queue elastic, without the defaults of the type elastic."),
+            "Makes a classic or quorum queue elastic. The queue keeps the defaults of its own type."),
     HASH_HEADER(
             "hash-header",
             elastic(HEADER_NAMES).changes(Changes.WITH_SORTING),
-            "The header that holds a message's key, instead of the routing key."),
+            "Takes each message's key from this header instead of the routing key."),
     HASH_PROPERTY(
             "hash-property",
             elastic(words(
@@ -79,13 +80,13 @@ public enum QueueSetting {
                             "",
                             name -> "expected " + SettingValues.oneOf(QueueArguments.KEY_PROPERTIES)))
                     .changes(Changes.WITH_SORTING),
-            "The property that holds a message's key, instead of the routing key."),
+            "Takes each message's key from this property instead of the routing key."),
     BUCKETS(
             "elastic-buckets",
             elastic(integers(Assignment.MIN_BUCKETS, Assignment.MAX_BUCKETS, ""))
                     .byDefault((long) ElasticSettings.DEFAULT.buckets())
                     .changes(Changes.WITH_TYPE),
-            "Into how many buckets the keys are hashed."),
+            "The number of buckets into which the queue hashes its keys."),
     BALANCE(
             "balance",
             option(optionWords(Balance.TEXTS))
@@ -93,21 +94,23 @@ public enum QueueSetting {
                     .fits(Fit.ELASTIC)
                     .byDefault("keys")
                     .forElasticType("auto"),
-            "How the buckets are shared among the members."),
+            "The rule by which the queue shares its buckets among its consumers."),
     BUCKET_PREFETCH(
             "bucket-prefetch",
             elastic(integers(0, 65_535, "bucket prefetch")).policy(LOWER_UNLESS_ZERO),
-            "How many unsettled deliveries a bucket may have; 0 means any number. Without it, each key has one."),
+            "How many unacknowledged deliveries a bucket may have."
+                    + " With 0 (no limit) or more than 1, a key's order can be lost."
+                    + " By default, the limit is one delivery for each key."),
     MEMBER_GRACE(
             "member-grace",
             elastic(integers(0, MAX_MILLIS, "member grace period"))
                     .policy(LOWER)
                     .byDefault(ElasticSettings.DEFAULT.graceMillis()),
-            "For how many milliseconds a named member keeps its buckets after its last consumer has left."),
+            "How many milliseconds a member with an x-member-id keeps its buckets after its last consumer has left."),
     MEMBER_TTL(
             "member-ttl",
             elastic(integers(0, MAX_MILLIS, "member TTL")).policy(LOWER).byDefault(ElasticSettings.DEFAULT.ttlMillis()),
-            "For how many milliseconds the queue remembers which buckets an absent named member had."),
+            "How many milliseconds the queue remembers the buckets of an absent member, to give them back if its x-member-id returns."),
 
     // Tenants and rates.
     TENANT_HEADER(
@@ -120,7 +123,7 @@ public enum QueueSetting {
                     .since(7)
                     .fits(Fit.ELASTIC)
                     .changes(Changes.WITH_SORTING),
-            "Which dot-separated word of the key names the tenant, counted from 1."),
+            "Which dot-separated word of the key names the tenant. With 1, the tenant of 'acme.order-17' is 'acme'."),
     TENANT_RATE(
             "tenant-rate",
             option(OPTION_RATES).since(7).policy(LOWER).fits(Fit.TENANTS),
@@ -128,11 +131,11 @@ public enum QueueSetting {
     TENANT_MAX_UNACKED(
             "tenant-max-unacked",
             option(optionIntegers(1, MAX_MESSAGES)).since(7).policy(LOWER).fits(Fit.TENANTS),
-            "How many unsettled deliveries each tenant may have."),
+            "How many unacknowledged deliveries each tenant may have."),
     TENANT_MAX_LENGTH(
             "tenant-max-length",
             option(optionIntegers(0, MAX_MESSAGES)).since(7).policy(LOWER).fits(Fit.TENANTS),
-            "How many ready messages each tenant may have. The queue refuses further ones."),
+            "How many ready messages each tenant may have. The queue refuses further publishes for a tenant at this limit."),
     DELIVERY_RATE(
             "delivery-rate",
             option(OPTION_RATES).since(7).policy(LOWER),
@@ -140,7 +143,7 @@ public enum QueueSetting {
     MAX_UNACKED(
             "max-unacked",
             option(optionIntegers(1, MAX_MESSAGES)).since(7).policy(LOWER),
-            "How many unsettled deliveries all consumers together may have."),
+            "How many unacknowledged deliveries all consumers together may have."),
 
     // Failures.
     RETRY_TYPE(
@@ -149,7 +152,8 @@ public enum QueueSetting {
                     .policy(POLICY)
                     .byDefault("disabled")
                     .forElasticType("all"),
-            "Which requeued messages wait before their next delivery."),
+            "Which requeued messages wait before their next delivery."
+                    + " 'failed' selects those that count towards the delivery limit, and 'returned' selects those that a consumer gives back without a failure."),
     RETRY_MIN(
             "delayed-retry-min",
             option(optionIntegers(0, MAX_MILLIS))
@@ -160,44 +164,49 @@ public enum QueueSetting {
     RETRY_MAX(
             "delayed-retry-max",
             option(optionIntegers(0, MAX_MILLIS)).policy(LOWER),
-            "The longest retry delay, in milliseconds. The default is the first delay; with a multiplier, it is one hour, or five minutes for the type elastic."),
+            "The longest retry delay, in milliseconds. Without a multiplier, the default equals the first delay."
+                    + " With a multiplier, the default is one hour (five minutes for the type 'elastic')."),
     RETRY_MULTIPLIER(
             "delayed-retry-multiplier",
             option(optionDecimals(1, 1_000)).policy(POLICY).forElasticType(2.0),
-            "The factor from one retry delay to the next. Without it, each failure adds the first delay."),
+            "The factor from one retry delay to the next. Without a multiplier, delays grow linearly, such as 1 s, 2 s, 3 s."),
     DELIVERY_LIMIT(
             "delivery-limit",
             required(DELIVERY_LIMITS).policy(LOWER).fits(Fit.QUORUM_OR_ELASTIC),
-            "How often a failed message is retried. A quorum queue has the server's default; the type elastic has 19 with a dead-letter exchange, and otherwise no limit."),
+            "How many times a failed message is retried."
+                    + " For the type 'quorum', the server's configuration sets the default."
+                    + " For the type 'elastic', the default is 19 if the queue has a dead-letter exchange, and unlimited if not."),
     ON_DELIVERY_LIMIT(
             "on-delivery-limit",
             option(optionWords(List.of("dead-letter", "pause"))).policy(POLICY).fits(Fit.ELASTIC),
-            "Whether the delivery limit dead-letters the message, or pauses its key. By default, only the type elastic pauses, and only without a dead-letter exchange."),
+            "Whether the queue dead-letters a message that exceeds the delivery limit, or pauses the message's key."
+                    + " The default is 'pause' for the type 'elastic' without a dead-letter exchange, and 'dead-letter' for all other queues."),
     ON_REJECT(
             "on-reject",
             option(optionWords(List.of("dead-letter", "retry")))
                     .since(8)
                     .policy(POLICY)
                     .byDefault("dead-letter"),
-            "What a reject without requeue does."),
+            "What the queue does with a message that a consumer rejects without requeue."),
     OUTAGE_DETECTION(
             "outage-detection",
             option(OPTION_TRUTH).since(7).policy(POLICY).fits(Fit.ELASTIC),
-            "Whether the queue slows down and counts no failures while all keys fail. It is on for the type elastic, unless you set a delivery limit."),
+            "While all keys fail, the queue slows its deliveries, and does not count failures towards the delivery limit."
+                    + " This is on by default for the type 'elastic', unless you set a delivery limit."),
     CONSUMER_TIMEOUT(
             "consumer-timeout",
             uncompared(limits(0, MAX_MILLIS, "consumer timeout")).policy(LOWER_UNLESS_ZERO),
-            "For how many milliseconds a delivery may stay unacknowledged; 0 means no limit. The default is the server's."),
+            "How many milliseconds a delivery may stay unacknowledged; 0 means no limit. The default is the server's 'consumer_timeout'."),
 
     // Dead letters.
     DEAD_LETTER_EXCHANGE(
             "dead-letter-exchange",
             required(texts("an exchange's name", "dead letter exchange name")).userPolicy(ARGUMENT),
-            "Where rejected, expired and overflowing messages go. Without it, they are dropped."),
+            "The exchange that gets rejected, expired and overflowing messages. By default, they are dropped."),
     DEAD_LETTER_ROUTING_KEY(
             "dead-letter-routing-key",
             required(ROUTING_KEYS).userPolicy(ARGUMENT),
-            "The routing key of the dead letters, instead of their own."),
+            "Replaces a message's routing key when the message is dead-lettered."),
     DEAD_LETTER_STRATEGY(
             "dead-letter-strategy",
             required(words(
@@ -208,7 +217,8 @@ public enum QueueSetting {
                     .fits(Fit.QUORUM)
                     .byDefault("at-most-once")
                     .forElasticType("at-least-once"),
-            "Whether the queue keeps a message until its dead letter is confirmed. That needs the overflow reject-publish."),
+            "With 'at-least-once', the queue keeps a dead-lettered message until the target queue has confirmed it."
+                    + " This requires x-overflow=reject-publish."),
 
     // Lengths and lifetimes.
     MAX_LENGTH(
@@ -218,7 +228,7 @@ public enum QueueSetting {
     MAX_LENGTH_BYTES(
             "max-length-bytes",
             required(limits(0, Long.MAX_VALUE, "maximum length in bytes")).policy(LOWER),
-            "How many bytes the bodies of the ready messages may have."),
+            "The maximum total size of the ready messages' bodies, in bytes."),
     OVERFLOW(
             "overflow",
             required(words(
@@ -232,57 +242,61 @@ public enum QueueSetting {
     MESSAGE_TTL(
             "message-ttl",
             required(limits(0, MAX_MILLIS, "message TTL")).policy(LOWER),
-            "For how many milliseconds a message may wait. A message keeps the TTL that applied when it arrived."),
+            "How many milliseconds a message may wait before it expires. A message keeps the TTL that applied when it arrived."),
     EXPIRES(
             "expires",
             required(limits(1, MAX_MILLIS, "queue expiry")).policy(LOWER),
-            "After how many milliseconds without use the queue is deleted, with its messages."),
+            "How many milliseconds the queue may stay unused before it is deleted with its messages."),
 
     // Duplicates. The header is the default of the type elastic, because applications often repeat a message id.
     DEDUPLICATION_WINDOW(
             "deduplication-window",
             option(optionIntegers(1, MAX_MILLIS)).policy(LOWER).forElasticType(300_000L),
-            "For how many milliseconds the queue discards further messages with the same id."),
+            "How many milliseconds the queue remembers a message's id, and discards other messages with that id."),
     DEDUPLICATION_HEADER(
             "deduplication-header",
             option(OPTION_NAMES).since(6).policy(POLICY).forElasticType(IdSource.DEFAULT_HEADER),
-            "The header that holds a message's id. Without it, the id is the header x-deduplication-header, or else the message id."),
+            "The name of the message header that holds the id for deduplication."
+                    + " If this setting has no value, the queue looks for a message header named x-deduplication-header, and falls back to the 'message_id' property."),
 
     // The order of delivery in a plain queue.
     MAX_PRIORITY(
-            "max-priority", required(PRIORITIES).fits(Fit.CLASSIC), "The highest priority that the queue tells apart."),
+            "max-priority",
+            required(PRIORITIES).fits(Fit.CLASSIC),
+            "The highest message priority that the queue supports."),
     SINGLE_ACTIVE_CONSUMER(
             "single-active-consumer",
             required(TRUTH).byDefault(false).changes(Changes.WITH_TYPE),
-            "Delivers to one consumer, while the others stand by. An elastic queue cannot have it."),
+            "Delivers to one consumer, while the others stand by. You must remove this argument when you make the queue elastic."),
 
     // Replicas.
     INITIAL_GROUP_SIZE(
             "quorum-initial-group-size",
             uncompared(GROUP_SIZES).fits(Fit.QUORUM),
-            "How many replicas a new queue gets. The default is the server's."),
+            "How many replicas a new queue gets. The default is the server's 'quorum_queue.initial_cluster_size'."),
     TARGET_GROUP_SIZE(
             "quorum-target-group-size",
             uncompared(GROUP_SIZES).policy(HIGHER, "target-group-size").fits(Fit.QUORUM),
-            "To how many replicas the queue grows when the cluster has nodes for them."),
+            "The cluster adds replicas until the queue has this number, if there are enough nodes."),
     PLACEMENT_TAG(
             "member-placement-tag",
             uncompared(texts("a node tag's name", "member placement tag").withAnyArgument())
                     .policy(POLICY)
                     .fits(Fit.QUORUM),
-            "The node tag, such as zone, over whose values the replicas are spread."),
+            "A node tag, such as 'zone'. The cluster spreads the replicas over nodes that have different values of this tag."),
     LEADER_LOCATOR(
             LocatorArgument.LEADER,
             required(words(LocatorArgument.NAMES, "queue leader locator", word -> "invalid_queue_locator_arg")
                             .withAnyTextInPolicies())
                     .userPolicy(ARGUMENT),
-            "Whether a new queue's leader is on the client's node (client-local), or on the node with the fewest."),
+            "With 'client-local', a new queue's leader is on the client's node."
+                    + " With the other values, it is on the node with the fewest queues."),
     MASTER_LOCATOR(
             LocatorArgument.MASTER,
             uncompared(texts("as for x-queue-leader-locator", "queue master locator")
                             .withAnyArgument())
                     .userPolicy(ARGUMENT),
-            "RabbitMQ's earlier name for the leader locator.");
+            "RabbitMQ's earlier name for x-queue-leader-locator.");
 
     /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has any option. */
     public static final int OPTIONS_VERSION = 5;

@@ -32,8 +32,9 @@ public final class OutputOptions {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
-            description =
-                    "Output format: text (aligned), table (separated by tabs), json, csv or pretty_table. The default is text. 'ctl' prints table instead, and so does 'queues' if its output is piped.")
+            description = "Output format: text (aligned), table (separated by tabs), json, csv or pretty_table."
+                    + " The default is 'table' for 'ctl', and for the verbs of 'queues' if their output is piped."
+                    + " In all other cases, it is 'text'.")
     private String format = "text";
 
     @Option(names = "--formatter", paramLabel = "FORMAT", description = "The same as --format.")

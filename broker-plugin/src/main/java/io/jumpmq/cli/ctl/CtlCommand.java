@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "ctl",
         description = {
-            "Runs the verbs of rabbitmqctl, rabbitmq-diagnostics and rabbitmq-upgrade.",
+            "Runs the commands (verbs) of rabbitmqctl, rabbitmq-diagnostics and rabbitmq-upgrade.",
             "Columns, formats and exit codes follow RabbitMQ's. 'jumpmq ctl help' lists the verbs."
         })
 public final class CtlCommand extends VerbCommand {

@@ -21,32 +21,33 @@ final class KeyVerbs {
             new Entry(
                     "peek <queue> [<position>] [--key <key> [--tenant <tenant>] [--all [--limit <n>]]]",
                     KeyVerbs::peek,
-                    "Shows a message without delivering it: a key's first, or the one at a position."
-                            + " Position 1, the default, is the oldest that is not yet acknowledged."
-                            + " With --all, lists the key's messages."),
+                    "Shows the message at a position without delivering it."
+                            + " Position 1, the default, is the oldest message that is not yet acknowledged."
+                            + " With --key, shows that key's first message instead. Add --all to list all messages of the key."),
             new Entry(
                     "purge <queue> [<key>] [--tenant <tenant>] [--dry-run]",
                     KeyVerbs::purge,
-                    "Counts a key's or a tenant's ready messages, asks, and drops them without dead-lettering."),
+                    "Drops the ready messages of a key or a tenant, without dead-lettering them. First shows their number, and asks for confirmation."),
             new Entry(
                     "retry <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]]",
                     KeyVerbs::retry,
-                    "Ends the delay of a key, or of all retrying keys, so that their messages are delivered now."),
+                    "Ends a key's retry delay, so that its message is delivered now. --stuck-keys does this for all retrying keys."),
             new Entry(
                     "pause <queue> [<key>] [--tenant <tenant>] [--all] [--for <duration>]",
                     KeyVerbs::pause,
-                    "Stops the deliveries of a key or a tenant in an elastic queue, or with --all those of any whole queue."
-                            + " Publishing continues."),
+                    "Stops the deliveries of a key or a tenant in an elastic queue."
+                            + " With --all, stops all deliveries of a queue of any type. Publishing continues."),
             new Entry(
                     "resume <queue> [<key>] [--tenant <tenant>] [--all] [--stuck-keys [--dry-run]]",
                     KeyVerbs::resume,
-                    "Ends the pause of a key or a tenant, with --all that of the queue, or with --stuck-keys those of all its keys. For a tenant or the queue, it also ends back-offs."),
+                    "Resumes a paused key or tenant. --all resumes a paused queue, and --stuck-keys resumes all paused keys."
+                            + " Resuming a tenant or a queue also ends any back-off that a worker has requested."),
             new Entry(
                     "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]] [--position <n>] [--sequence <n>]",
                     KeyVerbs::skip,
-                    "Dead-letters the first message of a key, or of all stuck keys; in a paused queue, any message."
-                            + " With --sequence, it is safe to repeat."
-                            + " Without a dead-letter target, asks before it drops a message."),
+                    "Dead-letters the first message of a key, or of each stuck key."
+                            + " In a paused queue, you can skip any message."
+                            + " If no queue would receive the dead letter, the command asks before it drops the message."),
             new Entry(
                     "redrive <queue> [--key <key>] [--dry-run]",
                     (command, arguments) -> new RedriveVerb(command).run(arguments.get(0)),

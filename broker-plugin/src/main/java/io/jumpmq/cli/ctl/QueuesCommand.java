@@ -30,9 +30,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "queues",
         description = {
-            "Manages the replicas of quorum queues, the members and tenants of elastic queues, stuck keys and dead letters.",
-            "The verbs, which 'jumpmq queues help' lists, follow rabbitmq-queues; see docs/operate/cluster.md and docs/operate/runbook.md.",
-            "The commands for elastic queues take the same format options, but have the exit codes of 'jumpmq'; see docs/elastic/keys-and-order.md."
+            "Manages stuck keys, dead letters, the replicas of quorum queues, and the members and tenants of elastic queues.",
+            "The verbs work like those of rabbitmq-queues, and 'jumpmq queues help' lists them."
+                    + " See docs/operate/cluster.md and docs/operate/runbook.md.",
+            "The subcommands, such as 'members', have the exit codes of 'jumpmq' itself. See docs/elastic/keys-and-order.md."
         })
 public final class QueuesCommand extends VerbCommand {
     private static final Map<String, Entry> VERBS =
@@ -43,106 +44,119 @@ public final class QueuesCommand extends VerbCommand {
     @Option(
             names = "--vhost-pattern",
             paramLabel = "REGEX",
-            description = "For grow and rebalance: only virtual hosts that match. Default: all.")
+            description = "For 'grow' and 'rebalance': select only virtual hosts whose names match. Default: all.")
     String vhostPattern = ".*";
 
     @Option(
             names = "--queue-pattern",
             paramLabel = "REGEX",
-            description = "For grow and rebalance: only queues that match. Default: all.")
+            description = "For 'grow' and 'rebalance': select only queues whose names match. Default: all.")
     String queuePattern = ".*";
 
     @Option(
             names = "--membership",
             paramLabel = "KIND",
-            description = "For add_member and grow: promotable (default) or voter. Either counts once it is in sync.")
+            description = "For 'add_member' and 'grow': 'promotable' (default) or 'voter'."
+                    + " With either value, the new replica becomes a full member once it is in sync.")
     String membership = "promotable";
 
-    @Option(names = "--errors-only", description = "For grow and shrink: list only the queues that failed.")
+    @Option(names = "--errors-only", description = "For 'grow' and 'shrink': list only the queues that failed.")
     boolean errorsOnly;
 
     @Option(
             names = "--yes",
-            description = "For force-leader, purge, skip and --stuck-keys: do not ask for confirmation.")
+            description = "For 'force-leader', 'purge', 'skip' and --stuck-keys: do not ask for confirmation.")
     boolean yes;
 
     @Option(
             names = "--key",
             paramLabel = "KEY",
             preprocessor = ListedKey.class,
-            description = "For peek and redrive: only messages with this key.")
+            description = "For 'peek' and 'redrive': select only messages with this key.")
     @Nullable String key;
 
     @Option(
             names = "--tenant",
             paramLabel = "TENANT",
             preprocessor = ListedKey.class,
-            description =
-                    "For pause, resume, purge and tenants: this tenant; '' for the messages without one. With a key: the key's tenant.")
+            description = "For 'pause', 'resume', 'purge' and 'tenants': the tenant to act on."
+                    + " An empty name selects the messages without a tenant."
+                    + " If you also give a key, this option names that key's tenant.")
     @Nullable String tenant;
 
     @Option(
             names = "--weight",
             paramLabel = "WEIGHT",
-            description = "For set-tenant: its share of the consumers' time.")
+            description = "For 'set-tenant': the tenant's relative share of the consumers' time.")
     private @Nullable String weight;
 
     @Option(
             names = "--rate",
             paramLabel = "RATE",
-            description = "For set-tenant: its deliveries, such as 50/s, 600/m or 1000/h.")
+            description = "For 'set-tenant': the tenant's highest delivery rate, such as 50/s, 600/m or 1000/h.")
     private @Nullable String rate;
 
-    @Option(names = "--max-unacked", paramLabel = "N", description = "For set-tenant: its unacknowledged deliveries.")
+    @Option(
+            names = "--max-unacked",
+            paramLabel = "N",
+            description = "For 'set-tenant': how many unacknowledged deliveries the tenant may have.")
     private @Nullable String maxUnacked;
 
     @Option(
             names = "--max-length",
             paramLabel = "N",
-            description = "For set-tenant: its ready messages, above which its publishes are nacked.")
+            description =
+                    "For 'set-tenant': how many ready messages the tenant may have. Further publishes are nacked.")
     private @Nullable String maxLength;
 
-    @Option(names = "--hex", description = "Read a key, or else a tenant, as hexadecimal bytes.")
+    @Option(
+            names = "--hex",
+            description = "Read the key as hexadecimal bytes. If you give no key, this applies to the tenant.")
     private boolean hex;
 
     @Option(
             names = "--dry-run",
-            description = "For purge, redrive and --stuck-keys: show the effect without changing anything.")
+            description = "For 'purge', 'redrive' and --stuck-keys: show the effect without changing anything.")
     boolean dryRun;
 
     @Option(
             names = "--all",
-            description = "For pause and resume: the whole queue. For peek with --key: all messages of the key.")
+            description =
+                    "For 'pause' and 'resume': act on the whole queue. For 'peek' with --key: list all messages of the key.")
     boolean all;
 
     @Option(
             names = "--position",
             paramLabel = "N",
-            description = "For skip in a paused queue: the message that peek shows at this position.")
+            description = "For 'skip' in a paused queue: skip the message that 'peek' shows at this position.")
     @Nullable Integer position;
 
     @Option(
             names = "--sequence",
             paramLabel = "N",
             description =
-                    "For skip: only the message with this sequence, which stuck and peek show, so that a repeat takes no other. It needs a key unless the queue is paused.")
+                    "For 'skip': skip only the message with this sequence number, as shown by 'stuck' and 'peek'."
+                            + " Repeating the command then cannot skip another message. Also give the key, unless the queue is paused.")
     @Nullable Long sequence;
 
-    @Option(names = "--stuck-keys", description = "For retry, resume and skip: all stuck keys, after a preview.")
+    @Option(
+            names = "--stuck-keys",
+            description = "For 'retry', 'resume' and 'skip': act on all stuck keys, after showing a preview.")
     boolean stuckKeys;
 
     @Option(
             names = "--for",
             paramLabel = "DURATION",
             description =
-                    "For pause: resume after this time, such as 90s, 15m, 2h or 1d; at most 365d. Default: never.")
+                    "For 'pause': resume after this time, such as 90s, 15m, 2h or 1d. The maximum is 365d. Default: never.")
     @Nullable String duration;
 
     @Option(
             names = "--limit",
             paramLabel = "N",
-            description =
-                    "For peek with --all: the most messages to show, up to 10000. Default: 100. For tenants: the most backlogs, up to 1000. Default: 20. For running: the most deliveries, up to 1000, which is the default.")
+            description = "How many entries to list. 'peek --all' lists 100 messages by default, and at most 10000."
+                    + " 'tenants' lists the 20 largest backlogs by default, and at most 1000."
+                    + " 'running' lists 1000 deliveries by default, which is also its maximum.")
     @Nullable Integer limit;
 
     /**

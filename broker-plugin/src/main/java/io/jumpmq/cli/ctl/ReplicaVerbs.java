@@ -43,7 +43,7 @@ final class ReplicaVerbs {
             new Entry(
                     "delete_member <queue> <node>",
                     ReplicaVerbs::delete,
-                    "Removes a replica, unless too few would stay in sync. A leader hands over first."),
+                    "Removes a replica, unless too few in-sync replicas would remain. If the replica is the leader, it first transfers its leadership."),
             new Entry(
                     "grow <node> <all|even>",
                     ReplicaVerbs::grow,

@@ -20,7 +20,7 @@ record TenantVerbs(QueuesCommand command, String queue) {
             new Entry(
                     "tenants <queue> [--tenant <tenant>] [--limit <n>]",
                     (command, arguments) -> new TenantVerbs(command, arguments.get(0)).list(),
-                    "Lists the tenants with the largest backlogs, and those with overrides or a pause."),
+                    "Lists the tenants that have the largest backlogs, are paused, or have overrides from 'set-tenant'."),
             new Entry(
                     "set-tenant <queue> <tenant> [--weight <weight>] [--rate <rate>] [--max-unacked <n>] [--max-length <n>]",
                     (command, arguments) -> new TenantVerbs(command, arguments.get(0)).set(arguments.get(1)),

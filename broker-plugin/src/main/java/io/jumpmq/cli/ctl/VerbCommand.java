@@ -36,10 +36,10 @@ import picocli.CommandLine.Spec;
         exitCodeList = {
             "0:success",
             "64:invalid usage",
-            "65:not found, or invalid data",
+            "65:the object was not found, or the data is invalid",
             "67:no such user",
             "69:the broker is unreachable or refused the request",
-            "70:already exists, or unsupported verb",
+            "70:the object already exists, or the verb is unsupported",
             "75:timeout, or the outcome of a change is unknown"
         })
 @SuppressWarnings("UnusedVariable") // Scripts pass options that have no effect here but must be accepted.
@@ -94,7 +94,7 @@ public abstract class VerbCommand implements Callable<Integer> {
             names = {"-n", "--node"},
             paramLabel = "NODE",
             description =
-                    "Accepted for compatibility; --uri selects the node. Naming another node of the cluster is an error.")
+                    "Accepted for compatibility, but only --uri selects the node. The command fails if NODE is a different node of the cluster.")
     private @Nullable String node;
 
     @Option(

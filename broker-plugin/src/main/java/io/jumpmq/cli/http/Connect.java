@@ -52,7 +52,7 @@ public final class Connect {
                 names = "--password-file",
                 paramLabel = "FILE",
                 description =
-                        "A file that contains the password. Default: JUMPMQ_PASSWORD, else the one in ~/.jumpmqrc, else guest.")
+                        "A file that contains the password. Default: the password in JUMPMQ_PASSWORD, else in ~/.jumpmqrc, else guest.")
         private @Nullable Path passwordFile;
 
         @Option(

@@ -32,8 +32,10 @@ public record CommandHelp(
         List<String> footer,
         List<CommandHelp> subcommands) {
 
+    static final String ARGUMENTS = "Arguments";
     static final String OPTIONS = "Options";
     static final String COMMANDS = "Commands";
+    static final String EXIT_CODES = "Exit codes";
 
     /** A titled list of definitions. */
     public record Table(String title, List<Row> rows) {}
@@ -52,7 +54,7 @@ public record CommandHelp(
                 .toList();
         List<String> description = lines(spec.usageMessage().description());
         List<Table> tables = List.of(
-                new Table("Arguments", arguments(spec)),
+                new Table(ARGUMENTS, arguments(spec)),
                 new Table(OPTIONS, options(spec)),
                 new Table("Verbs", rows(spec.userObject() instanceof VerbCommand verbs ? verbs.verbs() : Map.of())),
                 new Table(
@@ -60,7 +62,7 @@ public record CommandHelp(
                         subcommands.stream()
                                 .map(subcommand -> new Row(subcommand.name, subcommand.summary))
                                 .toList()),
-                new Table("Exit codes", rows(spec.usageMessage().exitCodeList())));
+                new Table(EXIT_CODES, rows(spec.usageMessage().exitCodeList())));
         return new CommandHelp(
                 spec.qualifiedName(),
                 synopsis(spec),

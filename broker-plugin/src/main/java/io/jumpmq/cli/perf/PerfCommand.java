@@ -55,7 +55,7 @@ public final class PerfCommand implements Callable<Integer> {
             names = {"-h", "--uri"},
             paramLabel = "URI",
             description =
-                    "The broker's AMQP URI; ?connection_timeout=MS changes the handshake timeout of 20 s. Default: ${DEFAULT-VALUE}")
+                    "The broker's AMQP URI. Append '?connection_timeout=MS' to change the handshake timeout from 20 s. Default: ${DEFAULT-VALUE}")
     private String uri = "amqp://guest:guest@localhost:5672";
 
     @Option(
@@ -131,7 +131,10 @@ public final class PerfCommand implements Callable<Integer> {
     @Option(names = "--queue-args", split = ",", paramLabel = "KEY=VALUE", description = "Arguments of the queues.")
     private Map<String, String> queueArguments = new LinkedHashMap<>();
 
-    @Option(names = "--header", paramLabel = "KEY=VALUE", description = "A header of each message. Not with --amqp10.")
+    @Option(
+            names = "--header",
+            paramLabel = "KEY=VALUE",
+            description = "A header to add to each message. Cannot be combined with --amqp10.")
     private Map<String, String> headers = new LinkedHashMap<>();
 
     @Option(names = "--durable", description = "Declare the exchange and the queues as durable.")
@@ -140,7 +143,7 @@ public final class PerfCommand implements Callable<Integer> {
     @Option(
             names = {"-e", "--exchange"},
             paramLabel = "NAME",
-            description = "The exchange. Default: the default exchange, or perf with -t")
+            description = "The exchange. Default: 'perf' if you give --type, otherwise the default exchange")
     private @Nullable String exchange;
 
     @Option(
@@ -166,8 +169,8 @@ public final class PerfCommand implements Callable<Integer> {
     @Option(
             names = "--binding-key",
             paramLabel = "KEY",
-            description =
-                    "The queues' binding key, which is the weight for x-consistent-hash. Default: the routing key, or weight 1")
+            description = "The queues' binding key, which is their weight on an x-consistent-hash exchange."
+                    + " Default: 1 on such an exchange, otherwise the routing key")
     private @Nullable String bindingKey;
 
     @Option(

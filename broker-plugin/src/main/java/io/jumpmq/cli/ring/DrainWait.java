@@ -32,14 +32,15 @@ final class DrainWait {
 
     @Option(
             names = "--wait-drained",
-            description = "Return when the queues that lose keys have finished all messages from before the change."
-                    + " If the weights are already in effect, waits for the change that set them.")
+            description =
+                    "Wait until the queues that lose keys have finished all messages from before the change."
+                            + " If an earlier change has already set these weights, wait for the messages from before that change.")
     private boolean wanted;
 
     @Option(
             names = "--drain-timeout",
             paramLabel = "SECONDS",
-            description = "How long --wait-drained waits; then it exits with 1. Default: no limit.")
+            description = "How long --wait-drained waits before the command exits with 1. Default: no limit.")
     private double timeoutSeconds = Double.POSITIVE_INFINITY;
 
     /** Refuses bad options, before anything is changed. */

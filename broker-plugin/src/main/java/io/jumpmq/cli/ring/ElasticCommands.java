@@ -110,8 +110,8 @@ public final class ElasticCommands {
     @Command(
             name = "members",
             description = {
-                "Shows the members of an elastic queue, with their shares of the keys and their backlogs.",
-                "Also lists the buckets that wait for a hand-over, and those with the longest lines."
+                "Shows the members (consumers) of an elastic queue, with their shares of the keys and their backlogs.",
+                "Also lists the buckets that are waiting to pass to another consumer, and the buckets with the largest backlogs."
             })
     private static final class Members extends OfQueue {
         Members(Console console, Tables tables) {
@@ -146,8 +146,11 @@ public final class ElasticCommands {
             name = "locate",
             description = {
                 "Prints the bucket, owner, holder and backlog of each key in an elastic queue.",
-                "Without --format, each line is key<TAB>bucket<TAB>owner<TAB>holder<TAB>ready messages of the bucket. A missing owner or holder is empty.",
-                "Keys are the arguments, in UTF-8. Without any, each line of standard input is a key."
+                "The owner is the member to which the bucket is assigned."
+                        + " The holder is the consumer that has the bucket's unacknowledged deliveries."
+                        + " Without --format, each line is key<TAB>bucket<TAB>owner<TAB>holder<TAB>backlog, where the backlog counts the bucket's ready messages."
+                        + " If there is no owner or holder, that field is empty.",
+                "Give the keys as arguments, in UTF-8. If you give none, each line of standard input is a key."
             })
     private static final class Locate extends OfQueue {
         @Option(names = "--hex", description = "Read keys as hexadecimal bytes.")
@@ -189,7 +192,7 @@ public final class ElasticCommands {
         @Option(
                 names = "--unset",
                 paramLabel = "ID",
-                description = "A member that returns to its consumer's own weight. May be repeated.")
+                description = "Return this member to the x-weight of its consumer. May be repeated.")
         private List<String> unset = List.of();
 
         OfWeights(Console console, Tables tables) {
@@ -258,11 +261,14 @@ public final class ElasticCommands {
             name = "set",
             description = {
                 "Sets the weights of named members of an elastic queue, and shows the share of keys that moves.",
-                "These weights override the consumers' own, and stay until they are unset.",
+                "These weights override each consumer's x-weight until you remove them with --unset.",
                 "Asks for confirmation if more keys or messages would move than --ask-above allows."
             })
     private static final class SetWeights extends OfWeights {
-        @Parameters(index = "1..*", paramLabel = "ID=WEIGHT", description = "The new weights, by x-member-id.")
+        @Parameters(
+                index = "1..*",
+                paramLabel = "ID=WEIGHT",
+                description = "A member's x-member-id and its new weight.")
         private List<String> pairs = List.of();
 
         @Option(names = "--dry-run", description = "Show the effect without changing anything.")

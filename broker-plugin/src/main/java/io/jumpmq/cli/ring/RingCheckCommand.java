@@ -22,9 +22,11 @@ import picocli.CommandLine.Parameters;
         name = "check",
         description = {
             "Checks that a ring is consistent.",
-            "For a file, checks the format, the limits and the digest, and exits with 2 on failure.",
-            "For an exchange, checks that the buckets match the reported digest and the binding weights, that all nodes have the same buckets, and that no queue is abandoned by its consumer; exits with 1 on failure.",
-            "It does not call a ring sound while messages reach no queue, or one of its queues is down or has a critical problem; this alone does not change the exit code."
+            "For a file, checks the format, the limits and the digest (a checksum), and exits with 2 on failure.",
+            "For an exchange, checks that all nodes have the same buckets, and that the buckets match the digest and the binding weights."
+                    + " It also checks that no queue has been abandoned by its consumer, and exits with 1 if a check fails.",
+            "The command also reports messages that reach no queue, and queues that are down or have a critical problem."
+                    + " These findings do not change the exit code."
         },
         mixinStandardHelpOptions = true)
 final class RingCheckCommand implements Callable<Integer> {
@@ -42,7 +44,8 @@ final class RingCheckCommand implements Callable<Integer> {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
-            description = "Output format: text (default), or json with the result of each node for an exchange.")
+            description =
+                    "Output format: text (default) or json. For an exchange, the JSON includes each node's result.")
     private Format format = Format.text;
 
     RingCheckCommand(Console console) {

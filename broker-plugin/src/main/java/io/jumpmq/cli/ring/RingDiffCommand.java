@@ -33,7 +33,8 @@ final class RingDiffCommand implements Callable<Integer> {
     @Option(
             names = "--exchange",
             paramLabel = "EXCHANGE",
-            description = "An exchange of a running broker. Exchanges are compared before files. May be given twice.")
+            description =
+                    "An exchange of a running broker. May be given twice. In a comparison with a file, the exchange counts as the old ring.")
     private List<String> exchanges = List.of();
 
     @Mixin

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** {@code jumpmq ring export}: writes a running broker's ring to a file. */
 @Command(
         name = "export",
-        description = "Writes the exact bucket assignment and the pins of an exchange to a ring file.",
+        description = "Writes an exchange's exact bucket assignment and pinned weights to a ring file.",
         mixinStandardHelpOptions = true)
 final class RingExportCommand implements Callable<Integer> {
     private final Console console;

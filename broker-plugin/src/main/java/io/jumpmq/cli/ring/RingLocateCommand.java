@@ -31,8 +31,10 @@ import picocli.CommandLine.Parameters;
         name = "locate",
         description = {
             "Prints the bucket and the destination of each key.",
-            "Each line is key<TAB>bucket<TAB>destination, for an exchange of a running broker or a ring file. With --buckets there is no destination.",
-            "Keys are the arguments, in UTF-8. Without any, each line of standard input is a key, read as bytes without a trailing carriage return."
+            "The ring is an exchange of a running broker, or a ring file."
+                    + " Each output line is key<TAB>bucket<TAB>destination. With --buckets there is no destination.",
+            "Give the keys as arguments, in UTF-8."
+                    + " If you give none, each line of standard input is a key, read as bytes without a trailing carriage return."
         },
         mixinStandardHelpOptions = true)
 final class RingLocateCommand implements Callable<Integer> {
@@ -44,7 +46,7 @@ final class RingLocateCommand implements Callable<Integer> {
             description = "The hash algorithm: jump (default), jump-back or rabbitmq.")
     private @Nullable String algorithm;
 
-    @Option(names = "--hash-seed", paramLabel = "N", description = "The seed, with --buckets. Default: 0.")
+    @Option(names = "--hash-seed", paramLabel = "N", description = "The hash seed to use with --buckets. Default: 0.")
     private @Nullable String seed;
 
     @Option(names = "--buckets", paramLabel = "N", description = "The number of buckets, instead of EXCHANGE.")

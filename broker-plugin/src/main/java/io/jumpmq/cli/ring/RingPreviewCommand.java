@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "preview",
         description =
-                "Shows the shares of keys and messages that new weights would move, and where to. Changes nothing.",
+                "Shows what share of the keys and messages new weights would move, and to which destinations. Changes nothing.",
         mixinStandardHelpOptions = true)
 final class RingPreviewCommand implements Callable<Integer> {
     private final Console console;

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
         name = "release",
         description = {
             "Lets the waiting queues of an ordered ring deliver at once.",
-            "The keys that moved to them may then be processed out of order. 'ring show' lists the waits."
+            "The keys that moved to them may then be processed out of order. 'ring show' lists the waiting queues."
         },
         mixinStandardHelpOptions = true)
 final class RingReleaseCommand implements Callable<Integer> {

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
         name = "show",
         description = {
             "Shows each destination's share of the keys, for an exchange or a ring file.",
-            "For an exchange, also shows the node, state, backlog and consumers of each destination, the share of keys that is"
-                    + " down, the waits of an ordered ring, and the message counts of the whole cluster."
+            "For an exchange, also shows the node, state, backlog and consumers of each destination, the share of keys whose queues are down, and which queues of an ordered ring are waiting."
+                    + " Message counts cover the whole cluster."
         },
         mixinStandardHelpOptions = true)
 final class RingShowCommand implements Callable<Integer> {
@@ -32,9 +32,7 @@ final class RingShowCommand implements Callable<Integer> {
     @Option(names = "--file", paramLabel = "RING", description = "A ring file.")
     private @Nullable Path file;
 
-    @Option(
-            names = "--observed",
-            description = "Also show the observed share of messages and keys of each destination.")
+    @Option(names = "--observed", description = "Also show each destination's measured share of the messages and keys.")
     private boolean observed;
 
     @Mixin

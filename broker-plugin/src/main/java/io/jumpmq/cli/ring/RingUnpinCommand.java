@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "unpin",
         description = {
-            "Ends the pins that 'ring set --pin' has made, so that the next bind sets each weight again.",
+            "Undoes 'ring set --pin', so that the next bind of a destination sets its weight again.",
             "No key moves until then."
         },
         mixinStandardHelpOptions = true)
@@ -36,7 +36,7 @@ final class RingUnpinCommand implements Callable<Integer> {
             paramLabel = "EXCHANGE NAME",
             arity = "0..*",
             description =
-                    "An exchange of a running broker (omit it with --file), then the destinations. Default: all that are pinned.")
+                    "An exchange of a running broker (omit it with --file), then the destinations to unpin. Default: all pinned destinations.")
     private List<String> arguments = List.of();
 
     RingUnpinCommand(Console console) {

@@ -23,8 +23,8 @@ final class RouterWait {
             names = "--await-routers",
             paramLabel = "all|N%",
             description =
-                    "Return when all routers, or this share of them, have the new epoch, and name those that lack it."
-                            + " Exits with 1 after the timeout; the change stays in effect.")
+                    "Wait until all routers, or this percentage of them, have received the change, and list the routers that have not."
+                            + " On a timeout, the command exits with 1, but the change stays in effect.")
     private @Nullable String share;
 
     @Option(

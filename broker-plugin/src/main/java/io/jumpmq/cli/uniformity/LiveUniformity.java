@@ -32,14 +32,14 @@ final class LiveUniformity {
             names = "--uri",
             paramLabel = "URI",
             description = "The AMQP URI of a JumpMQ or RabbitMQ broker. Default: JUMPMQ_AMQP_URI, else "
-                    + AmqpEndpoint.DEFAULT_URI + ". With --keys, the URL of the HTTP API, as for 'jumpmq ring'.")
+                    + AmqpEndpoint.DEFAULT_URI + ". With --keys, give the URL of the HTTP API instead.")
     private @Nullable String uri;
 
     @Option(
             names = "--exchange",
             paramLabel = "NAME",
             description =
-                    "An x-consistent-hash exchange of a running broker. With --keys, only reads its ring, and publishes nothing.")
+                    "An x-consistent-hash exchange of a running broker. With --keys, the command only reads the exchange's ring, and publishes nothing.")
     private @Nullable String exchange;
 
     @Option(
@@ -53,9 +53,9 @@ final class LiveUniformity {
             names = "--load",
             paramLabel = "N",
             description =
-                    "Publish N messages with distinct random keys. First declares the exchange and the queues, and binds"
-                            + " the queues with the given weights, which replace their existing weights: use a test exchange."
-                            + " Refuses queues that have consumers or messages, and an exchange that has other destinations.")
+                    "Publish N messages with distinct random keys."
+                            + " Use a test exchange: the command first declares the exchange and the queues, and replaces their weights with those in --queues."
+                            + " It refuses queues that have consumers or messages, and an exchange that has other destinations.")
     private @Nullable Long load;
 
     @Option(names = "--analyze", description = "Test the message counts of the queues. Implied by --load.")

@@ -24,13 +24,13 @@ final class TableOptions {
     @Option(
             names = "--column",
             paramLabel = "TITLE|N",
-            description = "Read --keys as a table, with the keys in this column. The first is 1.")
+            description = "Read the --keys file as a table, with the keys in this column. Columns are numbered from 1.")
     private @Nullable String column;
 
     @Option(
             names = "--count-column",
             paramLabel = "TITLE|N",
-            description = "The column with each key's number of messages, or none.")
+            description = "The column with each key's number of messages. Pass 'none' if there is no such column.")
     private @Nullable String countColumn;
 
     @Option(
@@ -42,12 +42,13 @@ final class TableOptions {
     @Option(
             names = "--header",
             negatable = true,
-            description = "The table's first row has titles; --no-header says that it has none. Default: detected.")
+            description =
+                    "Read the table's first row as column titles. With --no-header, read it as data. Default: detected.")
     private @Nullable Boolean header;
 
     @Option(
             names = "--plain",
-            description = "Read each whole line of --keys as a key, even if the file looks like a table.")
+            description = "Read each whole line of the --keys file as a key, even if the file looks like a table.")
     private boolean plain;
 
     /**

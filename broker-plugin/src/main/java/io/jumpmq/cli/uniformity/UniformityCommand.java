@@ -39,10 +39,11 @@ import picocli.CommandLine.Spec;
         description = {
             "Tests whether keys spread over destinations in proportion to their weights.",
             "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
-            "The keys come from a file, or, with --exchange alone, from messages in the queues of a running broker.",
-            "Exits with 0 if the checks pass, 1 if the distribution is not uniform or exceeds --max-load, 2 for invalid"
-                    + " input, too few keys or --load on a ring in use, and 3 if the broker is unreachable or refuses a request, for example"
-                    + " because a queue's node is unreachable."
+            "It reads the keys from the --keys file."
+                    + " With --exchange and no --keys, it counts the messages in the queues of a running broker instead.",
+            "Exits with 1 if the distribution is not uniform or exceeds --max-load."
+                    + " Exits with 2 if the input is invalid, there are too few keys, or --load finds the ring in use."
+                    + " Exits with 3 if the broker or a queue's node is unreachable, or the broker refuses a request."
         },
         mixinStandardHelpOptions = true)
 public final class UniformityCommand implements Callable<Integer> {
@@ -88,7 +89,7 @@ public final class UniformityCommand implements Callable<Integer> {
     @Option(
             names = "--hash-seed",
             paramLabel = "N",
-            description = "The ring's hash-seed, with --weights or --buckets. Default: 0.")
+            description = "The hash seed to use with --weights or --buckets. Default: 0.")
     private @Nullable String seed;
 
     @Option(
@@ -110,13 +111,15 @@ public final class UniformityCommand implements Callable<Integer> {
     @Option(
             names = "--by-message",
             description =
-                    "Count the messages of --keys, one for each line or as its counts say, and list the hot keys. Skips the chi-squared test.")
+                    "Count messages instead of distinct keys, list the busiest keys, and skip the chi-squared test."
+                            + " Each line of the --keys file is one message, unless the file has a column of counts.")
     private boolean byMessage;
 
     @Option(
             names = "--max-load",
             paramLabel = "RATIO",
-            description = "Fail if a destination gets more than this multiple of its share, such as 1.25.")
+            description =
+                    "Fail if a destination gets more than this multiple of its expected share. For example, 1.25 allows a quarter more.")
     private @Nullable Double maxLoad;
 
     @Option(
