@@ -11,6 +11,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.TornTail;
 import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -274,6 +275,7 @@ class ClusterDisksIT {
      * change, and it must report that its catalog differs from theirs.
      */
     @Test
+    @ExpectedLog("Catalog replication stopped, so this node serves no clients: its log differs")
     void aNodeWithChangesThatTheMajorityHasLostReportsItsDivergedLog() throws Exception {
         NodeProcess knows = nodes.get(0);
         NodeProcess restored = nodes.get(1);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import io.jumpmq.app.plugins.PluginJars;
 import io.jumpmq.store.catalog.LeavingMark;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
