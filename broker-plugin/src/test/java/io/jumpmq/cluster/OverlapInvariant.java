@@ -74,9 +74,14 @@ final class OverlapInvariant {
                 millis,
                 cluster.nodes().stream()
                         .filter(node -> cluster.wasDownSince(node, millis - ReplicatedCluster.TICK_MILLIS)
-                                || replacedMillis.getOrDefault(new Replica(node, queue), Long.MIN_VALUE)
-                                        >= millis - ReplicatedCluster.TICK_MILLIS)
+                                || mayRunReplacedLeader(node, queue))
                         .toList());
+    }
+
+    /** Whether a delivery that arrives now may come from a replaced leader on the node. */
+    boolean mayRunReplacedLeader(ClusteredNode node, String queue) {
+        return replacedMillis.getOrDefault(new Replica(node, queue), Long.MIN_VALUE)
+                >= cluster.nowMillis() - ReplicatedCluster.TICK_MILLIS;
     }
 
     /** The catalog may call a node up again before that node has applied the failover. */

@@ -64,7 +64,7 @@ import java.util.stream.Stream;
  *
  * <p><b>A new leader does not say {@code keeps_up} about a message that it has inherited, before a consumer has finished one.</b>
  * That holds from the moment at which it has recovered its log. A worker that postpones a message or backs off has
- * finished that delivery.
+ * finished that delivery. A leader that inherits a back-off knows the ages of the messages, which count from its end.
  */
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";

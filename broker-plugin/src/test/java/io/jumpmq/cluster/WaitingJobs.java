@@ -72,7 +72,7 @@ final class WaitingJobs {
     /** When a worker last finished a job. */
     private long finishedMillis = Long.MIN_VALUE;
 
-    /** When a worker last asked for a delay. */
+    /** When a worker last asked for a delay, or the end of the back-off for which it asked. */
     private long delayedMillis = Long.MIN_VALUE;
 
     /** When each tenant last had a delivery that crashes its consumer. */
@@ -125,9 +125,9 @@ final class WaitingJobs {
         }
     }
 
-    void delaying(Job job, long millis, long nowMillis) {
+    void delaying(Job job, boolean isBackOff, long millis, long nowMillis) {
         key(job.key).delayedUntilMillis = nowMillis + millis;
-        delayedMillis = nowMillis;
+        delayedMillis = Math.max(delayedMillis, isBackOff ? nowMillis + millis : nowMillis);
     }
 
     /** The leader counts an acknowledgement only after the worker's earlier publishes, but learns of it at once. */

@@ -39,6 +39,7 @@ final class WorkClient implements SimulatedClient.Listener {
 
     private final WorkPlan plan;
     private final WorkLedger jobs;
+    private final OverlapInvariant overlaps;
     private final SimulatedClient peer;
     private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, Job> held = new TreeMap<>();
@@ -67,7 +68,8 @@ final class WorkClient implements SimulatedClient.Listener {
     private boolean isBlocked;
     private boolean isCancelled;
 
-    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs) {
+    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs, OverlapInvariant overlaps) {
+        this.overlaps = overlaps;
         this.plan = plan;
         this.node = node;
         this.id = id;
@@ -179,7 +181,7 @@ final class WorkClient implements SimulatedClient.Listener {
     /** Postpones its oldest delivery or backs off, and then requeues it. With a tag, it acknowledges it instead, as release 0.5.0 allowed. */
     void handBack(Verb verb, long millis, Runnable confirmed) {
         Job job = held.firstEntry().getValue();
-        jobs.delaying(queue, job, millis);
+        jobs.delaying(queue, job, verb == Verb.BACK_OFF, millis);
         request(verb, millis, () -> {
             if (verb == Verb.POSTPONE) {
                 jobs.postponed(queue, job);
@@ -346,7 +348,10 @@ final class WorkClient implements SimulatedClient.Listener {
             answered.values().forEach(jobs::unanswered);
             answered.clear();
         } else if (method instanceof Method.BasicDeliver delivery) {
-            held.put(delivery.deliveryTag(), jobs.delivered(queue, id, content, delivery.redelivered()));
+            held.put(
+                    delivery.deliveryTag(),
+                    jobs.delivered(
+                            queue, id, content, delivery.redelivered(), overlaps.mayRunReplacedLeader(node, queue)));
             FieldTable headers = content.properties().headers();
             if (headers != null && headers.has(Receipt.HEADER)) {
                 receipts.put(delivery.deliveryTag(), headers.text(Receipt.HEADER));

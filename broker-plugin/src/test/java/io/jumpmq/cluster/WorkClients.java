@@ -262,7 +262,7 @@ final class WorkClients {
     }
 
     private WorkClient connect(ClusteredNode node) {
-        WorkClient client = new WorkClient(node, ++connections, plan, jobs);
+        WorkClient client = new WorkClient(node, ++connections, plan, jobs, overlaps);
         clients.add(client);
         return client;
     }

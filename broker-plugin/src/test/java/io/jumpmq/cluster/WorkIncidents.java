@@ -81,6 +81,8 @@ final class WorkIncidents {
 
     /** The consumers reject all messages without requeueing. Once the operator follows the problem's advice, none is lost. */
     private void rejects(ClusteredNode node) throws IOException {
+        // The queue compares rejections with the successes since its previous review.
+        clients.idle(WorkNodes.REVIEW_MILLIS / ReplicatedCluster.TICK_MILLIS + 1);
         clients.refuse(job -> true);
         standard.publishToEachKey(node);
         standard.awaitProblem("dead_lettering", null);

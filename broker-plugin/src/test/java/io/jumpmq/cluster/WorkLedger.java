@@ -130,8 +130,8 @@ final class WorkLedger {
     }
 
     /** Records a request to deliver a job's key later. */
-    void delaying(String queue, Job job, long millis) {
-        waiting(queue).delaying(job, millis, clock.getAsLong());
+    void delaying(String queue, Job job, boolean isBackOff, long millis) {
+        waiting(queue).delaying(job, isBackOff, millis, clock.getAsLong());
     }
 
     /** Records that a postponement is confirmed, so that the job waits like any other once its time has come. */
@@ -238,7 +238,13 @@ final class WorkLedger {
         return pausedQueues.containsKey(queue) && clock.getAsLong() < pausedQueues.get(queue).untilMillis;
     }
 
-    Job delivered(String queue, int consumer, SimulatedClient.Content content, boolean redelivered) {
+    /** @param isLeaderReplaced whether the consumer's node may still run a leader that another node has replaced */
+    Job delivered(
+            String queue,
+            int consumer,
+            SimulatedClient.Content content,
+            boolean redelivered,
+            boolean isLeaderReplaced) {
         Job job = jobs.get(content.body().stripTrailing());
         assertThat(job).as("the job in %s, which %s delivers", content, queue).isNotNull();
         trace.accept(queue + (redelivered ? " redelivers " : " delivers ") + job + " to client " + consumer);
@@ -257,7 +263,8 @@ final class WorkLedger {
                 .isFalse();
         waiting(queue).delivered(job, clock.getAsLong());
         boolean isFirst = arrivalsAt(queue).delivered(consumer, job);
-        if (!redelivered && !job.isMoved && (job.isConfirmed || !mayLoseUnconfirmed)) {
+        // A replaced leader may deliver its own copy of a message that its successor has confirmed.
+        if (!redelivered && !job.isMoved && !isLeaderReplaced && (job.isConfirmed || !mayLoseUnconfirmed)) {
             checkNoDuplicate(queue, job, isFirst);
         }
         return job;
