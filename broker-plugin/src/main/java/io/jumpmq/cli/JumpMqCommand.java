@@ -5,6 +5,7 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.OutputException;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.cli.ctl.VerbCommand;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.cli.ring.RingCommands;
 import io.jumpmq.cli.uniformity.UniformityCommand;
@@ -13,6 +14,7 @@ import io.jumpmq.text.Suggestion;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -191,7 +193,22 @@ public final class JumpMqCommand {
 
     private static String unknownCommand(String word, CommandSpec command) {
         return "unknown command '" + word + "'"
-                + Suggestion.of(word, command.subcommands().keySet());
+                + Suggestion.of(word, command.subcommands().keySet(), verbsBelow(command));
+    }
+
+    /** The verbs of a command's subcommands, each with its whole command, such as "jumpmq ctl status" for "status". */
+    private static Map<String, String> verbsBelow(CommandSpec command) {
+        Map<String, String> verbs = new HashMap<>();
+        for (CommandLine subcommand : command.subcommands().values()) {
+            CommandSpec spec = subcommand.getCommandSpec();
+            if (spec.userObject() instanceof VerbCommand tool) {
+                for (String usage : tool.verbs().keySet()) {
+                    String verb = usage.split(" ", 2)[0];
+                    verbs.putIfAbsent(verb, spec.qualifiedName() + " " + verb);
+                }
+            }
+        }
+        return verbs;
     }
 
     private static int fail(Console console, Exception exception, CommandLine command) {

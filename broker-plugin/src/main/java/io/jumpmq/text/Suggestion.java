@@ -2,6 +2,8 @@ package io.jumpmq.text;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** Suggests the closest known word for a misspelled one. */
 public final class Suggestion {
@@ -9,10 +11,19 @@ public final class Suggestion {
 
     /** Returns a suffix such as "; did you mean 'show'?", or an empty string if no known word is close. */
     public static String of(String given, Collection<String> known) {
-        return known.stream()
+        return of(given, known, Map.of());
+    }
+
+    /**
+     * Also considers words that belong to another command. A known word wins over one of those that is equally close.
+     *
+     * @param elsewhere the whole command to suggest for each such word
+     */
+    public static String of(String given, Collection<String> known, Map<String, String> elsewhere) {
+        return Stream.concat(known.stream(), elsewhere.keySet().stream().sorted())
                 .filter(word -> isNear(given, word))
                 .min(Comparator.comparingInt(word -> distance(given, word)))
-                .map(word -> "; did you mean '" + word + "'?")
+                .map(word -> "; did you mean '" + (known.contains(word) ? word : elsewhere.get(word)) + "'?")
                 .orElse("");
     }
 

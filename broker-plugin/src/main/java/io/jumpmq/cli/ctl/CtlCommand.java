@@ -99,7 +99,7 @@ public final class CtlCommand extends VerbCommand {
 
     @Override
     Task task(String name, List<String> arguments) {
-        Verb known = find(name, Verbs.ALL);
+        Verb known = find(name, Verbs.ALL, Map.of());
         requireArguments(arguments, known.usage(), known.min(), known.max());
         return () -> known.action().run(this, arguments);
     }

@@ -41,6 +41,9 @@ public final class QueuesCommand extends VerbCommand {
                     .flatMap(List::stream)
                     .collect(Collectors.toMap(Entry::name, entry -> entry)));
 
+    private static final Map<String, String> ELSEWHERE =
+            Map.of("list", "jumpmq ctl list_queues", "list_queues", "jumpmq ctl list_queues");
+
     @Option(
             names = "--vhost-pattern",
             paramLabel = "REGEX",
@@ -224,7 +227,7 @@ public final class QueuesCommand extends VerbCommand {
 
     @Override
     Task task(String name, List<String> arguments) {
-        Entry known = find(name, VERBS);
+        Entry known = find(name, VERBS, ELSEWHERE);
         requireArguments(arguments, known.usage(), known.minArguments(), known.maxArguments());
         requireSupport(known, "--key", key != null);
         requireSupport(known, "--dry-run", dryRun);

@@ -195,13 +195,14 @@ public abstract class VerbCommand implements Callable<Integer> {
                 .toString();
     }
 
-    <V> V find(String name, Map<String, V> verbs) {
+    /** Finds a verb. {@code elsewhere} has the commands to suggest for words that users try here by mistake. */
+    <V> V find(String name, Map<String, V> verbs, Map<String, String> elsewhere) {
         V known = verbs.get(name);
         if (known == null) {
             throw new CtlException(
                     CtlException.USAGE,
-                    "Command '" + name + "' not found" + Suggestion.of(name, verbs.keySet()) + " ('" + command
-                            + " help' lists the verbs)");
+                    "Command '" + name + "' not found" + Suggestion.of(name, verbs.keySet(), elsewhere) + " ('"
+                            + command + " help' lists the verbs)");
         }
         return known;
     }
