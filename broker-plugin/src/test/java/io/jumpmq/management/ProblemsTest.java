@@ -1,6 +1,5 @@
 package io.jumpmq.management;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +8,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DeliverCallback;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.cli.ShellWords;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,13 +70,7 @@ class ProblemsTest extends KeyScenario {
                 .filter(line -> line.startsWith("    jumpmq " + verb))
                 .findFirst()
                 .orElseThrow();
-        Process shell = new ProcessBuilder("bash").start();
-        try (var script = shell.getOutputStream()) {
-            script.write(("jumpmq() { printf '%s\\0' \"$@\"; }\n" + command).getBytes(UTF_8));
-        }
-        String printed = new String(shell.getInputStream().readAllBytes(), UTF_8);
-        List<String> words = new ArrayList<>(
-                List.of(printed.substring(0, printed.length() - 1).split("\0", -1)));
+        List<String> words = new ArrayList<>(ShellWords.of(command));
         words.addAll(2, List.of(more));
         CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
         assertThat(run.code()).as("%s: %s%s", command, run.out(), run.err()).isZero();

@@ -9,7 +9,9 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
+import io.jumpmq.cli.ShellWords;
 import io.jumpmq.testing.Timeouts;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -101,7 +103,7 @@ class RingDelaysTest {
         assertThat(run("ring " + command + " --yes").out())
                 .contains(
                         "WARNING: key acme/k of old moves; its deliveries are stopped for up to 3,",
-                        "queues retry",
+                        "jumpmq queues retry old acme/k\n",
                         "Done");
     }
 
@@ -166,8 +168,59 @@ class RingDelaysTest {
         assertThat(moved(MOVE).findValuesAsText("scope")).containsExactly("queue", "tenant");
 
         setPolicy("{\"ordered\": true}");
-        List.of("retry old a/k", "resume old --tenant c", "resume old --all").forEach(verb -> run("queues " + verb));
+        publish("x", "k", Map.of("account", "d"));
+        run("queues pause old d/k --for 1h");
+        assertThat(followAdvice("ring preview x old=0 new=1"))
+                .containsExactlyInAnyOrder(
+                        "jumpmq queues retry old a/k",
+                        "jumpmq queues resume old --tenant b",
+                        "jumpmq queues resume old --tenant c",
+                        "jumpmq queues resume old d/k",
+                        "jumpmq queues resume old --all");
         assertThat(moved(MOVE)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"it's $HOME", "-t", "a\tb"})
+    void theAdviceCanBePastedWhateverTheNames(String name) throws Exception {
+        api.put("vhosts/shop", "{}");
+        api.put("permissions/shop/guest", "{\"configure\": \".*\", \"read\": \".*\", \"write\": \".*\"}");
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        factory.setVirtualHost("shop");
+        try (Connection shop = factory.newConnection()) {
+            channel = shop.createChannel();
+            channel.confirmSelect();
+            channel.exchangeDeclare("x", "x-consistent-hash", true, false, Map.of("hash-header", "account"));
+            api.put("policies/shop/p", "{\"pattern\": \"^x$\", \"definition\": {\"ordered\": true}}");
+            channel.queueDeclare(
+                    "old", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-header", "account"));
+            channel.queueDeclare("new", true, false, false, null);
+            channel.queueBind("old", "x", "1");
+            request("postpone", name, HOUR);
+            request("back-off", name + "2", HOUR);
+
+            assertThat(followAdvice("ring preview x old=0 new=1 -p shop")).hasSize(2);
+
+            assertThat(run("ring preview x old=0 new=1 -p shop").out()).doesNotContain("deliveries are stopped");
+        }
+    }
+
+    /** Runs and returns the commands that a preview advises, with the arguments that a shell reads in them. */
+    private List<String> followAdvice(String preview) throws Exception {
+        List<String> commands = run(preview)
+                .out()
+                .lines()
+                .filter(line -> line.contains("jumpmq queues "))
+                .map(line -> line.substring(line.indexOf("jumpmq queues ")))
+                .toList();
+        for (String command : commands) {
+            List<String> words = new ArrayList<>(ShellWords.of(command));
+            words.addAll(2, List.of("--uri", "http://127.0.0.1:" + broker.managementPort()));
+            CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
+            assertThat(run.code()).as("%s: %s", command, run.err()).isZero();
+        }
+        return commands;
     }
 
     @Test
@@ -182,5 +235,8 @@ class RingDelaysTest {
                         user.post("rings/%2F/x/preview", MOVE).json().path("moved_long_delays")))
                 .allSatisfy(delays ->
                         assertThat(delays.toString()).contains("(hidden)").doesNotContain("acme", "61636d65"));
+        CommandLineRun preview = CommandLineRun.of(
+                "ring", "preview", "x", "old=0", "new=1", "--uri", "http://u:p@127.0.0.1:" + broker.managementPort());
+        assertThat(preview.out()).as(preview.err()).contains("jumpmq queues retry old KEY\n");
     }
 }

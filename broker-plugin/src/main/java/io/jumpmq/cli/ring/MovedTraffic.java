@@ -17,13 +17,20 @@ final class MovedTraffic {
     private static final int MAX_KEYS = 10;
 
     private final JsonNode preview;
+    private final String delayWarnings;
 
-    private MovedTraffic(JsonNode preview) {
+    private MovedTraffic(JsonNode preview, String delayWarnings) {
         this.preview = preview;
+        this.delayWarnings = delayWarnings;
     }
 
     static MovedTraffic of(JsonNode preview) {
-        return new MovedTraffic(preview);
+        return new MovedTraffic(preview, "");
+    }
+
+    /** The forecast for a change of a live ring. Only such a change can move keys that have long delays. */
+    static MovedTraffic ofRing(String vhost, JsonNode preview) {
+        return new MovedTraffic(preview, DelayReport.moving(vhost, preview));
     }
 
     /**
@@ -62,7 +69,7 @@ final class MovedTraffic {
 
     /** Whether the change may move a key whose messages wait for longer than its ordered ring does. */
     boolean movesDelayedKeys() {
-        return !DelayReport.moving(preview).isEmpty();
+        return !delayWarnings.isEmpty();
     }
 
     /**
@@ -91,10 +98,7 @@ final class MovedTraffic {
         for (JsonNode node : preview.path("unanswered_nodes")) {
             text.append("node " + name(node) + " has not answered: its messages are not counted\n");
         }
-        return text
-                + PauseReport.moving(preview)
-                + DelayReport.moving(preview)
-                + OrderReport.estimate(preview.path("wait"));
+        return text + PauseReport.moving(preview) + delayWarnings + OrderReport.estimate(preview.path("wait"));
     }
 
     private static String line(JsonNode key) {

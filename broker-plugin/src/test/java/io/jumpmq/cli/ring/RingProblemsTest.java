@@ -23,7 +23,7 @@ class RingProblemsTest {
     }
 
     private static RingHealth health(String ring, String list) {
-        return new RingHealth(json(ring), RingProblems.of("/", "orders", json(ring), () -> json(list)));
+        return new RingHealth("/", json(ring), RingProblems.of("/", "orders", json(ring), () -> json(list)));
     }
 
     private static String row(String queue, String severity) {
