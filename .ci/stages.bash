@@ -111,6 +111,7 @@ stage_jdk() {
 }
 
 stage_tarball() {
+    .ci/test-debian-pages broker-plugin/target/jumpmq_*_all.deb
     timeout --verbose 5m unshare --net --pid --mount-proc --kill-child .ci/test-tarball broker-plugin/target/jumpmq-*.tar.gz
 }
 

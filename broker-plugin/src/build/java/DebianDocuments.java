@@ -41,9 +41,25 @@ final class DebianDocuments {
         write(documents.resolve("copyright"), Files.readAllBytes(SOURCES.resolve("copyright")));
         write(documents.resolve("examples/jumpmq.conf"), Files.readAllBytes(Path.of("../docs/jumpmq.conf")));
         write(documents.resolve("NEWS.gz"), gzip(Files.readAllBytes(Path.of("../CHANGELOG.md"))));
-        write(documents.resolve("upgrading.md.gz"), gzip(Files.readAllBytes(Path.of("../docs/operate/upgrading.md"))));
+        copyManual(documents);
         String changelog = changelog(arguments[1], OffsetDateTime.parse(arguments[2]));
         write(documents.resolve("changelog.gz"), gzip(changelog.getBytes(UTF_8)));
+    }
+
+    /**
+     * Copies the manual with the paths that messages name, such as {@code docs/operate/runbook.md}. It stays uncompressed,
+     * so that its links and examples work. Its shell scripts need a clone or the tarball.
+     */
+    private static void copyManual(Path documents) throws IOException {
+        Path root = Path.of("..");
+        for (Path file : files(root.resolve("docs"))) {
+            if (!file.toString().endsWith(".sh")) {
+                write(documents.resolve(root.relativize(file)), Files.readAllBytes(file));
+            }
+        }
+        for (String page : List.of("README.md", "ARCHITECTURE.md", "CHANGELOG.md")) {
+            write(documents.resolve(page), Files.readAllBytes(root.resolve(page)));
+        }
     }
 
     private static String changelog(String version, OffsetDateTime built) throws IOException {
