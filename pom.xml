@@ -429,8 +429,14 @@
             <doclint>none</doclint>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
+            <!-- With the "Use" pages, the labels of the index's links differ from run to run. -->
+            <use>false</use>
             <detectOfflineLinks>false</detectOfflineLinks>
             <additionalJOptions>
+              <!-- The pages must not depend on the locale. JDK 17's javadoc also reads the sources in its encoding. -->
+              <additionalJOption>-J-Dfile.encoding=UTF-8</additionalJOption>
+              <additionalJOption>-J-Duser.language=en</additionalJOption>
+              <additionalJOption>-J-Duser.country=US</additionalJOption>
               <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
               <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
             </additionalJOptions>

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The assertions of test-packages and test-image.
+# The assertions of the scripts that test the packages.
 
 fail() {
     echo "${0##*/}: $1" >&2

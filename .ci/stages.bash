@@ -216,7 +216,8 @@ stage_uniformity() {
 }
 
 stage_release() {
-    timeout --verbose 20m .ci/test-release
+    timeout --verbose 35m .ci/make-debian "$tools/debian"
+    timeout --verbose 30m .ci/test-release "$tools/debian/base.tar" "$tools/kubernetes/bin/helm"
 }
 
 stage_mutations() {

@@ -80,14 +80,14 @@ install_tools() {
     if wanted tarball; then install_debian iproute2 unzip; fi
     if wanted examples; then install_debian iproute2 python3-pika; fi
     if wanted rabbitmq || wanted conformance; then install_rabbitmq; fi
-    if wanted chart; then
-        install_debian iproute2
+    if wanted chart; then install_debian iproute2; fi
+    if wanted chart || wanted release; then
         install_conda "$tools/kubernetes" kube-apiserver \
             kubernetes-helm=4.2.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16
     fi
     if wanted packages; then install_debian debootstrap iproute2 lintian podman runc systemd; fi
     if wanted frameworks; then install_frameworks; fi
-    if wanted release; then install_debian unzip; fi
+    if wanted release; then install_debian debootstrap unzip; fi
     if wanted examples; then
         install_debian python3
         install_promtool # It brings Prometheus.

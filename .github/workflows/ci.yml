@@ -1,9 +1,11 @@
 # Runs the gate for each change, and all stages each week and on request. The top of .ci/run describes the stages.
+# For a tag, it runs the gate and then builds the release. It keeps the files with the run, and publishes nothing.
 name: CI
 
 on:
   push:
     branches: [main]
+    tags: ['v*']
   pull_request:
   schedule:
     - cron: '17 2 * * 0'
@@ -25,7 +27,7 @@ jobs:
     container:
       image: debian:12
       # The stages mount a tmpfs, and create namespaces and cgroups. The init process reaps the nodes that tests kill.
-      options: --privileged --cgroupns=host --init --shm-size=1g
+      options: --privileged --cgroupns=host --init --shm-size=2g
     defaults:
       run:
         shell: bash
@@ -78,3 +80,48 @@ jobs:
           path: |
             target/ci/logs
             target/ci/reports
+
+  release:
+    if: github.event_name == 'push' && github.ref_type == 'tag'
+    needs: run
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: debian:12
+    defaults:
+      run:
+        shell: bash
+    env:
+      LANG: C.UTF-8
+    steps:
+      - name: Install git, the JDK and Maven
+        run: |
+          apt-get update -qq
+          DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+            ca-certificates git maven openjdk-17-jdk-headless
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+
+      # Whoever repeats the build needs the versions of Maven and the JDK.
+      - name: Build the release
+        run: |
+          mvn --batch-mode --version
+          .ci/build-release target/release
+
+      - name: Compare the tag with the version
+        run: |
+          if [ ! -e "target/release/jumpmq-${GITHUB_REF_NAME#v}.tar.gz" ]; then
+            echo "The tag $GITHUB_REF_NAME does not name the version in pom.xml." >&2
+            exit 1
+          fi
+
+      - name: Keep the release
+        uses: actions/upload-artifact@v4
+        with:
+          name: jumpmq-${{ github.ref_name }}
+          path: target/release
+          if-no-files-found: error
+          overwrite: true

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.cloud.tools.jib.api.Containerizer;
 import com.google.cloud.tools.jib.api.Jib;
+import com.google.cloud.tools.jib.api.JibContainerBuilder;
 import com.google.cloud.tools.jib.api.Ports;
+import com.google.cloud.tools.jib.api.RegistryException;
 import com.google.cloud.tools.jib.api.TarImage;
 import com.google.cloud.tools.jib.api.buildplan.AbsoluteUnixPath;
 import com.google.cloud.tools.jib.api.buildplan.FileEntriesLayer;
@@ -21,6 +23,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -55,18 +59,19 @@ final class ContainerImage {
             extract(new GZIPInputStream(tarball), work);
         }
         Path built = work.resolve("image.tar");
-        Jib.from(arguments[0])
+        JibContainerBuilder image = Jib.from(arguments[0])
                 .setPlatforms(Set.of(new Platform(arguments[1], "linux")))
                 .setFormat(ImageFormat.OCI)
                 .addFileEntriesLayer(tree(work.resolve("jumpmq-" + version), "/opt/jumpmq"))
                 .addFileEntriesLayer(tree(Path.of("src/dist/image/root"), "/"))
                 .addFileEntriesLayer(writable(work, DATA, "/var/log/rabbitmq"))
-                .setEnvironment(Map.of(
+                // The order of Map.of differs from run to run.
+                .setEnvironment(new TreeMap<>(Map.of(
                         "JUMPMQ", "/usr/local/bin/jumpmq",
                         "HOME", DATA,
                         "RABBITMQ_DATA_DIR", DATA,
                         "XDG_CACHE_HOME", "/var/cache",
-                        "LANG", "C.UTF-8"))
+                        "LANG", "C.UTF-8")))
                 .setUser(USER)
                 .setWorkingDirectory(AbsoluteUnixPath.get(DATA))
                 .addVolume(AbsoluteUnixPath.get(DATA))
@@ -74,10 +79,17 @@ final class ContainerImage {
                 .addLabel("org.opencontainers.image.title", "JumpMQ")
                 .addLabel("org.opencontainers.image.version", version)
                 .setEntrypoint("docker-entrypoint.sh")
-                .setProgramArguments("rabbitmq-server")
-                .containerize(Containerizer.to(TarImage.at(built).named(name))
-                        .setApplicationLayersCache(work.resolve("cache"))
-                        .setBaseImageLayersCache(target.resolve("base-image-cache")));
+                .setProgramArguments("rabbitmq-server");
+        try {
+            image.containerize(Containerizer.to(TarImage.at(built).named(name))
+                    .setApplicationLayersCache(work.resolve("cache"))
+                    .setBaseImageLayersCache(target.resolve("base-image-cache")));
+        } catch (ExecutionException | RegistryException e) {
+            System.err.println("Cannot build the image on the base " + arguments[0] + ": " + e.getMessage());
+            System.err.println("Name another base with -Dimage.base. Without a registry, give the output of"
+                    + " 'docker save' as -Dimage.base=tar:///PATH/base.tar.");
+            System.exit(1);
+        }
         Path layout = work.resolve("layout");
         extract(Files.newInputStream(built), layout);
         finish(layout, name);
