@@ -13,16 +13,13 @@ public class RingConsumer {
     }
 
     static void consume(Channel channel, String queue) throws Exception {
-        channel.exchangeDeclare(
-                "payments", "x-consistent-hash", true, false, Map.of("x-ordered", true, "x-ordered-timeout", 0));
-        channel.queueDeclare(
-                queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+        channel.exchangeDeclare("payments", "x-consistent-hash", true, false, Map.of("x-ordered", true, "x-ordered-timeout", 0));
+        channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
         channel.queueBind(queue, "payments", "100"); // The binding key is the weight.
 
         BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
         channel.basicQos(20);
-        channel.basicConsume(
-                queue, /* autoAck= */ false, (tag, delivery) -> deliveries.add(delivery), cancelled -> channel.abort());
+        channel.basicConsume(queue, /* autoAck= */ false, (tag, delivery) -> deliveries.add(delivery), cancelled -> channel.abort());
         while (channel.isOpen()) {
             Delivery delivery = deliveries.poll(1, TimeUnit.SECONDS);
             if (delivery != null) {
@@ -37,15 +34,13 @@ public class RingConsumer {
             System.err.println("usage: RingConsumer.java QUEUE");
             System.exit(1);
         }
-        String[] uris =
-                System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
+        String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
         ConnectionFactory factory = new ConnectionFactory();
         if (uris[0].startsWith("amqps:")) {
             factory.useSslProtocol(SSLContext.getDefault());
             factory.enableHostnameVerification();
         }
-        factory.setAutomaticRecoveryEnabled(
-                false); // The loop below reconnects, and also after a cancel or a failed handler.
+        factory.setAutomaticRecoveryEnabled(false); // The loop below reconnects, and also after a cancel or a failed handler.
         factory.setChannelRpcTimeout(30_000);
         for (int attempt = 0; ; attempt++) {
             factory.setUri(uris[attempt % uris.length]);

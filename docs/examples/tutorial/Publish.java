@@ -9,8 +9,7 @@ import java.util.concurrent.*;
 import javax.net.ssl.SSLContext;
 
 public class Publish implements AutoCloseable {
-    static final String NAME =
-            "publisher " + ManagementFactory.getRuntimeMXBean().getName(); // PID@HOST
+    static final String NAME = "publisher " + ManagementFactory.getRuntimeMXBean().getName(); // PID@HOST
     static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(4); // The queue remembers an id for five.
 
     private final String[] uris;
@@ -27,24 +26,15 @@ public class Publish implements AutoCloseable {
     /** Returns once queues have all messages. If it throws, some may have arrived all the same. */
     public synchronized void publish(String exchange, Map<String, byte[]> bodyByKey) throws Exception {
         Map<String, AMQP.BasicProperties> properties = new HashMap<>();
-        bodyByKey
-                .keySet()
-                .forEach(key -> properties.put(
-                        key,
-                        MessageProperties.PERSISTENT_BASIC
-                                .builder()
-                                .headers(Map.of(
-                                        "x-deduplication-header",
-                                        UUID.randomUUID().toString()))
-                                .build()));
+        bodyByKey.keySet().forEach(key -> properties.put(key, MessageProperties.PERSISTENT_BASIC.builder()
+                .headers(Map.of("x-deduplication-header", UUID.randomUUID().toString())).build()));
         long began = System.nanoTime();
         while (true) {
             try {
                 if (connection == null) connect();
                 unroutable.clear();
                 for (var message : bodyByKey.entrySet()) {
-                    channel.basicPublish(
-                            exchange, message.getKey(), true, properties.get(message.getKey()), message.getValue());
+                    channel.basicPublish(exchange, message.getKey(), true, properties.get(message.getKey()), message.getValue());
                 }
                 if (!channel.waitForConfirms(30_000)) throw new IOException("the broker has refused a message");
                 if (broken.isDone()) throw broken.get(); // A recovered channel knows nothing of these messages.
@@ -90,8 +80,7 @@ public class Publish implements AutoCloseable {
         }
         Map<String, byte[]> batch = new LinkedHashMap<>();
         List.of(args).subList(2, args.length).forEach(key -> batch.put(key, args[1].getBytes(UTF_8)));
-        try (Publish publisher = new Publish(
-                System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(","))) {
+        try (Publish publisher = new Publish(System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(","))) {
             publisher.publish(args[0], batch);
         }
         System.out.println(batch.size() + " confirmed");

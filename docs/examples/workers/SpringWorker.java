@@ -33,41 +33,23 @@ public class SpringWorker {
     }
 
     /** The container acknowledges when this returns, and requeues if it throws. */
-    @RabbitListener(
-            concurrency = "20",
-            bindings =
-                    @QueueBinding(
-                            exchange = @Exchange(name = "jobs", type = "fanout"),
-                            value =
-                                    @Queue(
-                                            name = "jobs",
-                                            durable = "true",
-                                            arguments = {
-                                                @Argument(name = "x-queue-type", value = "elastic"),
-                                                @Argument(
-                                                        name = "x-tenant-word",
-                                                        value = "1",
-                                                        type = "java.lang.Integer")
-                                            })))
+    @RabbitListener(concurrency = "20", bindings = @QueueBinding(
+            exchange = @Exchange(name = "jobs", type = "fanout"),
+            value = @Queue(name = "jobs", durable = "true", arguments = {
+                @Argument(name = "x-queue-type", value = "elastic"),
+                @Argument(name = "x-tenant-word", value = "1", type = "java.lang.Integer")})))
     public void work(Message message) throws Exception {
         Future<?> lease = TIMER.scheduleAtFixedRate(
                 () -> request("extend", message, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
-        Future<?> limit = TIMER.schedule(
-                () -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
+        Future<?> limit = TIMER.schedule(() -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
         try {
             HttpRequest call = HttpRequest.newBuilder(URI.create(System.getenv("SERVICE_URL")))
-                    .timeout(LONGEST_JOB)
-                    .POST(HttpRequest.BodyPublishers.ofByteArray(message.getBody()))
-                    .build();
+                    .timeout(LONGEST_JOB).POST(HttpRequest.BodyPublishers.ofByteArray(message.getBody())).build();
             HttpResponse<Void> response = HTTP.send(call, HttpResponse.BodyHandlers.discarding());
             if (response.statusCode() == 429) {
-                String seconds = response.headers()
-                        .firstValue("Retry-After")
-                        .filter(s -> s.matches("\\d{1,9}"))
-                        .orElse("1");
+                String seconds = response.headers().firstValue("Retry-After").filter(s -> s.matches("\\d{1,9}")).orElse("1");
                 request("back-off", message, 1000 * Math.max(1, Long.parseLong(seconds)));
-                throw new ImmediateRequeueAmqpException(
-                        "HTTP 429"); // Returning would acknowledge a job that is not done.
+                throw new ImmediateRequeueAmqpException("HTTP 429"); // Returning would acknowledge a job that is not done.
             } else if (response.statusCode() >= 300) {
                 throw new IOException("HTTP " + response.statusCode());
             }
@@ -79,13 +61,7 @@ public class SpringWorker {
 
     void request(String verb, Message job, long ms) {
         Object receipt = job.getMessageProperties().getHeader("x-receipt");
-        template.send(
-                "amq.delivery",
-                verb,
-                MessageBuilder.withBody(new byte[0])
-                        .setHeader("receipt", receipt)
-                        .setHeader("ms", ms)
-                        .build());
+        template.send("amq.delivery", verb, MessageBuilder.withBody(new byte[0]).setHeader("receipt", receipt).setHeader("ms", ms).build());
     }
 
     @Bean
@@ -106,8 +82,7 @@ public class SpringWorker {
 
     @Bean
     static CachingConnectionFactory connections(ConnectionNameStrategy name) throws Exception {
-        String[] uris =
-                System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
+        String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
         var connections = new CachingConnectionFactory();
         if (uris[0].startsWith("amqps:")) {
             connections.getRabbitConnectionFactory().useSslProtocol(SSLContext.getDefault());
@@ -115,8 +90,7 @@ public class SpringWorker {
         }
         connections.setConnectionNameStrategy(name);
         connections.setUri(uris[0]);
-        connections.setAddresses(
-                Stream.of(uris).map(uri -> uri.replaceAll("^.*(//|@)|/.*", "")).toList());
+        connections.setAddresses(Stream.of(uris).map(uri -> uri.replaceAll("^.*(//|@)|/.*", "")).toList());
         return connections;
     }
 

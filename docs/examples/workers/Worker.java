@@ -23,15 +23,10 @@ public class Worker {
     /** Your code. Returns the milliseconds for which the service asks to wait, or null if the job is done. */
     static Long handle(byte[] body) throws Exception {
         HttpRequest call = HttpRequest.newBuilder(URI.create(System.getenv("SERVICE_URL")))
-                .timeout(LONGEST_JOB)
-                .POST(HttpRequest.BodyPublishers.ofByteArray(body))
-                .build();
+                .timeout(LONGEST_JOB).POST(HttpRequest.BodyPublishers.ofByteArray(body)).build();
         HttpResponse<Void> response = HTTP.send(call, HttpResponse.BodyHandlers.discarding());
         if (response.statusCode() == 429) {
-            String seconds = response.headers()
-                    .firstValue("Retry-After")
-                    .filter(s -> s.matches("\\d{1,9}"))
-                    .orElse("1");
+            String seconds = response.headers().firstValue("Retry-After").filter(s -> s.matches("\\d{1,9}")).orElse("1");
             return 1000 * Math.max(1, Long.parseLong(seconds));
         } else if (response.statusCode() >= 300) {
             throw new IOException("HTTP " + response.statusCode());
@@ -41,9 +36,7 @@ public class Worker {
 
     static void request(Channel channel, String verb, Object receipt, long ms) {
         try {
-            var properties = new AMQP.BasicProperties.Builder()
-                    .headers(Map.of("receipt", receipt, "ms", ms))
-                    .build();
+            var properties = new AMQP.BasicProperties.Builder().headers(Map.of("receipt", receipt, "ms", ms)).build();
             channel.basicPublish("amq.delivery", verb, properties, null);
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
@@ -54,8 +47,7 @@ public class Worker {
         Object receipt = headers == null ? "" : headers.getOrDefault("x-receipt", "");
         Future<?> lease = TIMER.scheduleAtFixedRate(
                 () -> request(channel, "extend", receipt, LEASE_MS), LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);
-        Future<?> limit = TIMER.schedule(
-                () -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
+        Future<?> limit = TIMER.schedule(() -> lease.cancel(false), LONGEST_JOB.toMillis(), MILLISECONDS); // A hang must time out.
         try {
             Long waitMs = handle(body);
             if (waitMs == null) {
@@ -81,25 +73,14 @@ public class Worker {
         channel.basicQos(HANDLERS);
         ExecutorService pool = Executors.newFixedThreadPool(HANDLERS);
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        String consumer =
-                channel.basicConsume("jobs", false, Map.of("x-concurrency", HANDLERS), new DefaultConsumer(channel) {
-                    public void handleDelivery(
-                            String tag, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
-                        pool.submit(() -> process(channel, envelope.getDeliveryTag(), properties.getHeaders(), body));
-                    }
-
-                    public void handleCancelOk(String tag) {
-                        ended.complete(null);
-                    }
-
-                    public void handleCancel(String tag) {
-                        ended.complete(null);
-                    }
-
-                    public void handleShutdownSignal(String tag, ShutdownSignalException e) {
-                        ended.complete(null);
-                    }
-                });
+        String consumer = channel.basicConsume("jobs", false, Map.of("x-concurrency", HANDLERS), new DefaultConsumer(channel) {
+            public void handleDelivery(String tag, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
+                pool.submit(() -> process(channel, envelope.getDeliveryTag(), properties.getHeaders(), body));
+            }
+            public void handleCancelOk(String tag) { ended.complete(null); }
+            public void handleCancel(String tag) { ended.complete(null); }
+            public void handleShutdownSignal(String tag, ShutdownSignalException e) { ended.complete(null); }
+        });
         try {
             CompletableFuture.anyOf(ended, STOPPING).join();
             if (!ended.isDone()) {
@@ -120,8 +101,7 @@ public class Worker {
             STOPPING.complete(null);
             stopped.join();
         }));
-        String[] uris =
-                System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
+        String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
         ConnectionFactory factory = new ConnectionFactory();
         if (uris[0].startsWith("amqps:")) {
             factory.useSslProtocol(SSLContext.getDefault());
