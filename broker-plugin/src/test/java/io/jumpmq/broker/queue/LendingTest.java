@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
+import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.ring.hash.ElasticHash;
@@ -96,6 +97,22 @@ class LendingTest {
                 .orElseThrow());
 
         assertThat(test.await(() -> test.deliveries == 2, 60_000)).isBetween(5_000L, 6_000L);
+    }
+
+    @Test
+    void aMemberLendsWithinASecondWhileATrialKeepsItFromItsKeys() {
+        test = new TimedWorkers(rules(Balance.AUTO, false));
+        test.handler = this::handle;
+        test.publish("hung/suspect");
+        for (int departure = 0; departure < 2; departure++) {
+            test.queue.remove(test.join(1, 1).get(0), test.now);
+            test.queue.settle(Settlement.DEPARTURE, List.of(hanging.remove(0).delivery), test.now);
+        }
+        test.join(2, 2);
+        test.pass(1);
+        assertThat(hanging.get(0).consumer.isHeldBack()).isTrue();
+
+        assertThat(longestWait("good/k", 20)).isBetween(JOB_MILLIS + 1, 1_000 + JOB_MILLIS);
     }
 
     @ParameterizedTest

@@ -24,7 +24,9 @@ public final class Lending {
         boolean hasChanged = false;
         for (MemberLag lag : lags) {
             // A consumer that hangs with free prefetch would only collect more messages, so it counts as full.
-            boolean lends = (lag.isStalled() && isAnyWorking) || isFullForLong(lag.member(), isAnyIdle, nowMillis);
+            boolean lends = (lag.isStalled() && isAnyWorking)
+                    || (isAnyIdle && isHeldBack(lag.member()))
+                    || isFullForLong(lag.member(), isAnyIdle, nowMillis);
             hasChanged |= lag.member().setLending(lends, works(lag) || !isAnyWorking);
         }
         return hasChanged;
@@ -50,6 +52,11 @@ public final class Lending {
 
     private static boolean hasRoom(ElasticMember member) {
         return Objects.requireNonNull(member.active()).hasRoom();
+    }
+
+    /** A trial may end before its consumer counts as full for long, and the next trial may follow at once. */
+    private static boolean isHeldBack(ElasticMember member) {
+        return Objects.requireNonNull(member.active()).isHeldBack();
     }
 
     private static boolean isIdle(ElasticMember member) {
