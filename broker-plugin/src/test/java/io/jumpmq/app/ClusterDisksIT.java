@@ -11,6 +11,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.TornTail;
 import io.jumpmq.store.repair.StoreInspection;
+import io.jumpmq.testing.Directories;
 import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -121,7 +121,7 @@ class ClusterDisksIT {
         small.stop();
         Path disk = Path.of(System.getProperty("cluster.disk"));
         copy(small.directory(), disk.resolve("data"));
-        delete(small.directory());
+        Directories.delete(small.directory());
         Files.createSymbolicLink(small.directory(), disk.resolve("data"));
         small.start().awaitReady();
         nodes.get(0).awaitVotes(3);
@@ -181,19 +181,19 @@ class ClusterDisksIT {
                 damaged.start();
                 assertThat(damaged.awaitEnd()).as(damaged.log()).isEqualTo(2);
                 assertThat(damaged.log()).contains("consensus/" + file.getFileName(), "jumpmq store repair");
-                delete(damaged.directory());
+                Directories.delete(damaged.directory());
                 copy(whole, damaged.directory());
             }
         }
         keepsItsMessagesWhenItIsRepaired(damaged);
-        delete(damaged.directory());
+        Directories.delete(damaged.directory());
         copy(whole, damaged.directory());
         damaged.start().awaitReady();
         NodeProcess.await("it is back", () -> queues(damaged).contains("before"));
 
         String old = nodeId(damaged.name);
         damaged.kill();
-        delete(damaged.directory());
+        Directories.delete(damaged.directory());
         NodeProcess.await(
                 "it is known to be down, and forgotten",
                 () -> nodes.get(0).status("DELETE", "cluster/nodes/" + damaged.name, null) < 300);
@@ -238,7 +238,7 @@ class ClusterDisksIT {
 
     private static void setBack(NodeProcess node, Path copy) throws Exception {
         node.stop();
-        delete(node.directory());
+        Directories.delete(node.directory());
         copy(copy, node.directory());
     }
 
@@ -335,14 +335,6 @@ class ClusterDisksIT {
         try (Stream<Path> all = Files.walk(from)) {
             for (Path each : all.toList()) {
                 Files.copy(each, to.resolve(from.relativize(each).toString()));
-            }
-        }
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> all = Files.walk(directory)) {
-            for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(each);
             }
         }
     }

@@ -13,6 +13,7 @@ import com.rabbitmq.client.RecoveryListener;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.Api;
 import io.jumpmq.simulation.Story;
+import io.jumpmq.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,6 +70,7 @@ final class StableRingStory extends Story {
              "bindings": [{"vhost": "/", "source": "orders", "destination": "classic-1", "routing_key": "1"}]}
             """;
 
+    private final Path folder;
     private final RingSite site;
     private final boolean hasDirectory = random.nextBoolean();
 
@@ -80,7 +82,8 @@ final class StableRingStory extends Story {
 
     StableRingStory(long seed, Path folder, int nodes) {
         super(seed);
-        site = new RingSite(folder.resolve("seed-" + seed), nodes, seed % 4 == 0);
+        this.folder = folder.resolve("seed-" + seed);
+        site = new RingSite(this.folder, nodes, seed % 4 == 0);
     }
 
     @Override
@@ -100,6 +103,7 @@ final class StableRingStory extends Story {
                 happen(event);
             }
         }
+        Directories.delete(folder); // Each seed leaves hundreds of megabytes, so a long run would fill the disk.
     }
 
     private void setUp() throws IOException {

@@ -2,6 +2,7 @@ package io.jumpmq.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -93,7 +94,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         try (ServedBroker broker = ServedBroker.embedded(copy, MEMORY)) {
             whole = Contents.of(broker);
         } finally {
-            delete(copy);
+            Directories.delete(copy);
         }
         String what = directory.getFileName() + ", which nobody has damaged";
         assertThat(whole.faults()).as(what).isEmpty();
@@ -167,7 +168,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
             } catch (NoSuchFileException e) {
                 // The broker has just renamed or deleted this file.
             }
-            delete(to);
+            Directories.delete(to);
         }
         throw new IOException("a broker that nobody uses never rests");
     }
@@ -188,13 +189,5 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
             }
         }
         return true;
-    }
-
-    static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.testing.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ class DamageIT {
         try {
             damage(folder);
         } finally {
-            Base.delete(folder);
+            Directories.delete(folder);
         }
     }
 
@@ -70,7 +71,7 @@ class DamageIT {
                 violations.add(where + ":\n    " + String.join("\n    ", round.violations()));
                 keep(base, round, i, violations.size());
             }
-            Base.delete(directory);
+            Directories.delete(directory);
         }
         System.out.printf("Damages: %d with seed %d on %d directories: %s%n", ROUNDS, SEED, BASES, outcomes);
         assertThat(violations).as("%d of %d rounds", violations.size(), ROUNDS).isEmpty();
@@ -80,7 +81,7 @@ class DamageIT {
         if (violations <= KEPT) {
             Path kept = KEEP.resolve(SEED + "-" + number);
             if (Files.exists(kept)) {
-                Base.delete(kept);
+                Directories.delete(kept);
             }
             Base.copy(base.directory(), kept);
             round.damage().apply(kept);

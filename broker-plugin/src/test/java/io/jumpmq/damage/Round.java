@@ -8,6 +8,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.damage.Promise.Outcome;
 import io.jumpmq.store.StoreSettings.OnDamage;
+import io.jumpmq.testing.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +106,7 @@ final class Round {
                     Path killed = directory.resolveSibling(directory.getFileName() + "-killed");
                     Base.copyAtRest(directory, killed); // The copy has the files as a kill would leave them.
                     again(killed, served, "a kill");
-                    Base.delete(killed);
+                    Directories.delete(killed);
                 }
             }
             if (random.nextBoolean()) {
