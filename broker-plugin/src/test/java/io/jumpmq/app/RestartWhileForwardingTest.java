@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Dead letters travel from node to node while each node stops and starts in turn. */
 @Tag("slow")
+@Tag("timed") // A node that stops waits only a few seconds for its dead letters.
 class RestartWhileForwardingTest {
     private static final int MESSAGES = 20_000;
 
