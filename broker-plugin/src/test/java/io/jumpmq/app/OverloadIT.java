@@ -221,7 +221,8 @@ class OverloadIT {
                 upload.start();
             }
         });
-        assertThat(codes).isNotEmpty().allMatch(code -> code == 413 || code == -1);
+        Awaitility.await().until(() -> !codes.isEmpty());
+        assertThat(codes).allMatch(code -> code == 413 || code == -1);
     }
 
     @Test

@@ -181,13 +181,14 @@ class KeyedWorkStoryTest {
 
     @Test
     @Tag("slow")
+    @Timeout(value = 45, unit = TimeUnit.MINUTES) // Beside the other slow tests, these seeds take 10 to 16 minutes.
     void allFeaturesWorkTogether() {
         run(Seeds.from(2, SEEDS_OF_THE_GATE - 1), FREQUENT_EVENTS);
     }
 
     @Test
     @Tag("sweep")
-    @Timeout(value = 45, unit = TimeUnit.MINUTES) // The 200 seeds take 13 minutes on a busy core.
+    @Timeout(value = 55, unit = TimeUnit.MINUTES) // A seed can take over 10 s on a busy core.
     void allFeaturesWorkTogetherForManySeeds() {
         run(Seeds.from(SEEDS_OF_THE_GATE + 1, 200), RARE_EVENTS);
     }
