@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.testing.Directories;
 import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -9,10 +10,8 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** Starts test servers with a class-data archive of a busy server, which halves their start time. */
 public final class ServerJar {
@@ -83,11 +82,7 @@ public final class ServerJar {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        Directories.delete(folder);
     }
 
     /** Makes the first server load the classes of a busy cluster member, and stops it. */
