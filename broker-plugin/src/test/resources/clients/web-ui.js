@@ -2094,7 +2094,7 @@ const scenarios = {
     await window.visit('queues', '/', 'watched');
     await messages(4);
 
-    // A page reports that somebody else has deleted its object.
+    // A page reports that another client has deleted its object.
     window.expected.add(404);
     await api('DELETE', ['queues', '/', 'watched']);
     await page.clock.runFor(3000);
