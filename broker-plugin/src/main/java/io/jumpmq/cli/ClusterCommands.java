@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         name = "cluster",
         description = {
             "Shows and changes cluster membership.",
-            "Each command goes to the target node, which is the running node that --uri names.",
+            "Each command goes to the running node at --uri.",
             "See docs/operate/cluster.md."
         },
         mixinStandardHelpOptions = true,
@@ -47,7 +47,7 @@ final class ClusterCommands {
 
     @Command(
             name = "status",
-            description = "Shows the state of all nodes. Exits with 1 if the target node has no quorum.",
+            description = "Shows the state of all nodes. Exits with 1 if the node at --uri has no quorum.",
             mixinStandardHelpOptions = true)
     int status(
             @Option(
@@ -92,9 +92,9 @@ final class ClusterCommands {
     @Command(
             name = "join",
             description = {
-                "Makes the target node join the cluster of another node.",
-                "The node must have a cluster port and must not be clustered with other nodes."
-                        + " Joining deletes the target node's data, which you confirm with --discard."
+                "Makes the node at --uri join the cluster of another node.",
+                "The joining node must have a cluster port and must not be clustered with other nodes."
+                        + " Joining deletes that node's data. Confirm the deletion with --discard."
             },
             mixinStandardHelpOptions = true)
     int join(
@@ -113,7 +113,7 @@ final class ClusterCommands {
     @Command(
             name = "leave",
             description = {
-                "Removes the target node from its cluster permanently. Lists the queues that will be deleted and asks first.",
+                "Removes the node at --uri from its cluster permanently. Lists the queues that will be deleted and asks first.",
                 "To take a node down temporarily, stop its process instead."
             },
             mixinStandardHelpOptions = true)

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
         name = "backup",
         description = {
             "Takes a point-in-time copy of a running node's data, and verifies the copy.",
-            "The copy is a data directory. Needs the administrator tag."
+            "The copy is a data directory. Your user needs the administrator tag."
         },
         mixinStandardHelpOptions = true)
 final class StoreBackupCommand implements Callable<Integer> {

@@ -203,7 +203,7 @@ final class StoreCommands {
             name = "mark-restored",
             description = {
                 "Marks a cluster node's directory as restored, so that the node does not vote in elections until it knows which changes it has missed.",
-                "Run it before the first start on a snapshot or a file copy. 'store backup' marks its copies itself."
+                "Run it before you first start a node from a snapshot or a file copy. Copies from 'store backup' are already marked."
             },
             mixinStandardHelpOptions = true)
     int markRestored(

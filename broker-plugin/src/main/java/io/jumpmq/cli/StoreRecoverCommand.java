@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Makes a stopped node, or one node's backup, the only member of a new cluster."
                     + " Use it when a majority of the nodes is permanently lost.",
-            "It first lists how many messages each queue keeps, and asks for confirmation."
-                    + " With several directories, it only reports which directory is the newest."
+            "It first lists how many messages each queue would keep, and asks for confirmation."
+                    + " If you give several directories, it only reports which directory is the newest."
         },
         mixinStandardHelpOptions = true)
 final class StoreRecoverCommand implements Callable<Integer> {

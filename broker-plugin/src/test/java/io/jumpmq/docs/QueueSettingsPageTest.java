@@ -23,11 +23,13 @@ class QueueSettingsPageTest {
 
             [Keys and order](../elastic/keys-and-order.md#how-consumers-share-the-keys) explains buckets and members.
 
-            - *Values*: numbers are integers, except for the multiplier. Give durations in milliseconds.
+            - *Values*: numbers are integers, except for the multiplier.
             - *Default*: an empty cell means that the argument is not set, unless *Meaning* names a default.
-            - *Applies to*: "elastic queues" have the type `elastic`, or the argument `x-elastic=true`. "Quorum queues" include the type `elastic`.
-            - *Which wins*: the value that applies if an argument and a [policy](queues.md#arguments-and-policies) both set it. The policy's key is the
-              argument's name without `x-`. An empty cell means that no policy can set it, and a star means that operator policies cannot.
+            - *Applies to*: "elastic queues" means queues of the type `elastic`, and also classic or quorum queues with `x-elastic=true`.
+              A setting for "quorum queues" also applies to the type `elastic`.
+            - "The type `elastic`" means only queues with `x-queue-type=elastic`.
+            - *Which wins*: the value that applies if an argument and a [policy](queues.md#arguments-and-policies) both give one. The policy's key is the
+              argument's name without `x-`. An empty cell means that no policy can set the value. A star means that operator policies cannot set it.
               If one of the two values means "no limit", the other value applies.
             - *Can change*: whether you can [change the argument](../elastic/changing-a-queue.md) of an existing queue. After a change of the key or
               the tenant, the queue [sorts its backlog](../elastic/changing-a-queue.md#a-new-key-or-tenant) by the new keys and tenants.
@@ -84,9 +86,9 @@ class QueueSettingsPageTest {
         if (Objects.equals(plain, elastic)) {
             return code(plain);
         }
-        // With the usual wording, the argument would seem to be its own default.
+        // With the usual wording, the argument would seem to be its own default. Its description names the default.
         if (setting.argument().equals(elastic)) {
-            return "none, but the type `elastic` uses only the message header named " + code(elastic);
+            return "";
         }
         return (plain == null ? "none" : code(plain)) + ", but " + code(elastic) + " for the type `elastic`";
     }

@@ -61,14 +61,14 @@ public enum QueueSetting {
                             type -> "\"unsupported queue type '" + type + "'\""))
                     .byDefault("classic")
                     .changes(Changes.TO_ELASTIC),
-            "The queue's type. Quorum and elastic queues are replicated."
-                    + " An elastic queue also spreads keys over its consumers, and keeps each key in order."),
+            "The queue's type. The types 'quorum' and 'elastic' are replicated."
+                    + " The type 'elastic' also spreads keys over its consumers, and keeps each key in order."),
 
     // Keys and members.
     ELASTIC(
             "elastic",
             elastic(TRUTH).byDefault(false).changes(Changes.TO_ELASTIC),
-            "Makes a classic or quorum queue elastic. The queue keeps the defaults of its own type."),
+            "Makes a classic or quorum queue spread keys and keep their order, like the type 'elastic'. The queue's other defaults do not change."),
     HASH_HEADER(
             "hash-header",
             elastic(HEADER_NAMES).changes(Changes.WITH_SORTING),
@@ -100,7 +100,7 @@ public enum QueueSetting {
             elastic(integers(0, 65_535, "bucket prefetch")).policy(LOWER_UNLESS_ZERO),
             "How many unacknowledged deliveries a bucket may have."
                     + " With 0 (no limit) or more than 1, a key's order can be lost."
-                    + " By default, the limit is one delivery for each key."),
+                    + " Without this setting, each key may have one unacknowledged delivery."),
     MEMBER_GRACE(
             "member-grace",
             elastic(integers(0, MAX_MILLIS, "member grace period"))
@@ -110,7 +110,7 @@ public enum QueueSetting {
     MEMBER_TTL(
             "member-ttl",
             elastic(integers(0, MAX_MILLIS, "member TTL")).policy(LOWER).byDefault(ElasticSettings.DEFAULT.ttlMillis()),
-            "How many milliseconds the queue remembers the buckets of an absent member, to give them back if its x-member-id returns."),
+            "How many milliseconds the queue remembers an absent member's buckets. A consumer that returns with the same x-member-id gets them back."),
 
     // Tenants and rates.
     TENANT_HEADER(
@@ -153,7 +153,7 @@ public enum QueueSetting {
                     .byDefault("disabled")
                     .forElasticType("all"),
             "Which requeued messages wait before their next delivery."
-                    + " 'failed' selects those that count towards the delivery limit, and 'returned' selects those that a consumer gives back without a failure."),
+                    + " 'failed' delays requeues that count towards the delivery limit. 'returned' delays requeues that report no failure."),
     RETRY_MIN(
             "delayed-retry-min",
             option(optionIntegers(0, MAX_MILLIS))
@@ -164,17 +164,17 @@ public enum QueueSetting {
     RETRY_MAX(
             "delayed-retry-max",
             option(optionIntegers(0, MAX_MILLIS)).policy(LOWER),
-            "The longest retry delay, in milliseconds. Without a multiplier, the default equals the first delay."
+            "The longest retry delay, in milliseconds. Without x-delayed-retry-multiplier, the default equals the first delay."
                     + " With a multiplier, the default is one hour (five minutes for the type 'elastic')."),
     RETRY_MULTIPLIER(
             "delayed-retry-multiplier",
             option(optionDecimals(1, 1_000)).policy(POLICY).forElasticType(2.0),
-            "The factor from one retry delay to the next. Without a multiplier, delays grow linearly, such as 1 s, 2 s, 3 s."),
+            "Each retry delay is the previous delay times this number. Without a multiplier, delays grow linearly, such as 1 s, 2 s, 3 s."),
     DELIVERY_LIMIT(
             "delivery-limit",
             required(DELIVERY_LIMITS).policy(LOWER).fits(Fit.QUORUM_OR_ELASTIC),
             "How many times a failed message is retried."
-                    + " For the type 'quorum', the server's configuration sets the default."
+                    + " For the type 'quorum', the default is the server's 'jumpmq.quorum_queue.default_delivery_limit'."
                     + " For the type 'elastic', the default is 19 if the queue has a dead-letter exchange, and unlimited if not."),
     ON_DELIVERY_LIMIT(
             "on-delivery-limit",
@@ -191,8 +191,8 @@ public enum QueueSetting {
     OUTAGE_DETECTION(
             "outage-detection",
             option(OPTION_TRUTH).since(7).policy(POLICY).fits(Fit.ELASTIC),
-            "While all keys fail, the queue slows its deliveries, and does not count failures towards the delivery limit."
-                    + " This is on by default for the type 'elastic', unless you set a delivery limit."),
+            "If true, the queue detects when all keys fail. It then slows its deliveries, and does not count failures towards the delivery limit."
+                    + " The default is true for the type 'elastic' unless you set a delivery limit, and false for other types."),
     CONSUMER_TIMEOUT(
             "consumer-timeout",
             uncompared(limits(0, MAX_MILLIS, "consumer timeout")).policy(LOWER_UNLESS_ZERO),
@@ -256,8 +256,8 @@ public enum QueueSetting {
     DEDUPLICATION_HEADER(
             "deduplication-header",
             option(OPTION_NAMES).since(6).policy(POLICY).forElasticType(IdSource.DEFAULT_HEADER),
-            "The name of the message header that holds the id for deduplication."
-                    + " If this setting has no value, the queue looks for a message header named x-deduplication-header, and falls back to the 'message_id' property."),
+            "Names the message header that holds the id for deduplication."
+                    + " By default, the queue reads a message header with the same name as this argument. If a message lacks that default header, the types 'classic' and 'quorum' use its 'message_id'."),
 
     // The order of delivery in a plain queue.
     MAX_PRIORITY(
@@ -277,7 +277,7 @@ public enum QueueSetting {
     TARGET_GROUP_SIZE(
             "quorum-target-group-size",
             uncompared(GROUP_SIZES).policy(HIGHER, "target-group-size").fits(Fit.QUORUM),
-            "The cluster adds replicas until the queue has this number, if there are enough nodes."),
+            "The cluster adds replicas until the queue has this many, if there are enough nodes."),
     PLACEMENT_TAG(
             "member-placement-tag",
             uncompared(texts("a node tag's name", "member placement tag").withAnyArgument())
@@ -290,7 +290,7 @@ public enum QueueSetting {
                             .withAnyTextInPolicies())
                     .userPolicy(ARGUMENT),
             "With 'client-local', a new queue's leader is on the client's node."
-                    + " With the other values, it is on the node with the fewest queues."),
+                    + " With the other values, the leader is on the node with the fewest queues."),
     MASTER_LOCATOR(
             LocatorArgument.MASTER,
             uncompared(texts("as for x-queue-leader-locator", "queue master locator")

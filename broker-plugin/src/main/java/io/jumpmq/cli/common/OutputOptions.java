@@ -33,8 +33,8 @@ public final class OutputOptions {
             names = "--format",
             paramLabel = "FORMAT",
             description = "Output format: text (aligned), table (separated by tabs), json, csv or pretty_table."
-                    + " The default is 'table' for 'ctl', and for the verbs of 'queues' if their output is piped."
-                    + " In all other cases, it is 'text'.")
+                    + " For 'ctl', the default is 'table'."
+                    + " For 'queues', the default is 'text', but 'table' if you pipe a verb's output.")
     private String format = "text";
 
     @Option(names = "--formatter", paramLabel = "FORMAT", description = "The same as --format.")

@@ -47,7 +47,7 @@ public final class CtlCommand extends VerbCommand {
             description = "Delete a queue only if it has no consumers.")
     boolean ifUnused;
 
-    @Option(names = "--global", description = "Apply the verb to all virtual hosts, or all users.")
+    @Option(names = "--global", description = "Apply the verb to all virtual hosts. For list_user_limits: list all users' limits.")
     boolean global;
 
     @Option(names = "--user", paramLabel = "NAME", description = "The user whose limits are listed. Default: guest.")
@@ -62,7 +62,7 @@ public final class CtlCommand extends VerbCommand {
     @Option(names = "--offline", description = "List only queues that are down.")
     boolean offline;
 
-    @Option(names = "--local", description = "List only queues hosted on the target node.")
+    @Option(names = "--local", description = "List only queues hosted on the node at --uri.")
     boolean local;
 
     @Option(
@@ -85,7 +85,7 @@ public final class CtlCommand extends VerbCommand {
             description = "The default queue type of a virtual host: classic, quorum or elastic.")
     @Nullable String defaultQueueType;
 
-    @Option(names = "--pre-hashed-password", description = "The password is a hash that hash_password printed.")
+    @Option(names = "--pre-hashed-password", description = "Treat the given password as a hash from hash_password.")
     boolean preHashedPassword;
 
     public CtlCommand(Console console) {

@@ -46,7 +46,7 @@ final class KeyVerbs {
                     "skip <queue> [<key>] [--tenant <tenant>] [--stuck-keys [--dry-run]] [--position <n>] [--sequence <n>]",
                     KeyVerbs::skip,
                     "Dead-letters the first message of a key, or of each stuck key."
-                            + " In a paused queue, you can skip any message."
+                            + " In a paused queue, --position or --sequence can select any message."
                             + " If no queue would receive the dead letter, the command asks before it drops the message."),
             new Entry(
                     "redrive <queue> [--key <key>] [--dry-run]",

@@ -31,9 +31,9 @@ import picocli.CommandLine.Option;
         name = "queues",
         description = {
             "Manages stuck keys, dead letters, the replicas of quorum queues, and the members and tenants of elastic queues.",
-            "The verbs work like those of rabbitmq-queues, and 'jumpmq queues help' lists them."
-                    + " See docs/operate/cluster.md and docs/operate/runbook.md.",
-            "The subcommands, such as 'members', have the exit codes of 'jumpmq' itself. See docs/elastic/keys-and-order.md."
+            "'jumpmq queues help' lists the verbs, which work like those of rabbitmq-queues.",
+            "The commands 'members', 'locate', 'preview', 'set' and 'change' are not verbs, and use the exit codes that 'jumpmq --help' lists.",
+            "See docs/operate/cluster.md, docs/operate/runbook.md and docs/elastic/keys-and-order.md."
         })
 public final class QueuesCommand extends VerbCommand {
     private static final Map<String, Entry> VERBS =
@@ -68,7 +68,7 @@ public final class QueuesCommand extends VerbCommand {
 
     @Option(
             names = "--yes",
-            description = "For 'force-leader', 'purge', 'skip' and --stuck-keys: do not ask for confirmation.")
+            description = "For 'force-leader', 'purge' and 'skip', or with --stuck-keys: do not ask for confirmation.")
     boolean yes;
 
     @Option(
@@ -114,12 +114,12 @@ public final class QueuesCommand extends VerbCommand {
 
     @Option(
             names = "--hex",
-            description = "Read the key as hexadecimal bytes. If you give no key, this applies to the tenant.")
+            description = "Read the key as hexadecimal bytes. If you give a tenant but no key, read the tenant's name as hexadecimal bytes.")
     private boolean hex;
 
     @Option(
             names = "--dry-run",
-            description = "For 'purge', 'redrive' and --stuck-keys: show the effect without changing anything.")
+            description = "For 'purge' and 'redrive', or with --stuck-keys: show the effect without changing anything.")
     boolean dryRun;
 
     @Option(
@@ -151,7 +151,7 @@ public final class QueuesCommand extends VerbCommand {
             names = "--for",
             paramLabel = "DURATION",
             description =
-                    "For 'pause': resume after this time, such as 90s, 15m, 2h or 1d. The maximum is 365d. Default: never.")
+                    "For 'pause': resume after this time, such as 90s, 15m, 2h or 1d. The maximum is 365d. Default: wait for 'resume'.")
     @Nullable String duration;
 
     @Option(

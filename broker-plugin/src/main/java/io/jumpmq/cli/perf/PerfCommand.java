@@ -189,7 +189,7 @@ public final class PerfCommand implements Callable<Integer> {
     @Option(
             names = {"-z", "--time"},
             paramLabel = "SECONDS",
-            description = "The duration of the run. Default: until Ctrl-C, or until -C or -D is reached")
+            description = "The duration of the run. Default: until Ctrl-C, or until the count in -C or -D is reached")
     private int seconds;
 
     @Option(

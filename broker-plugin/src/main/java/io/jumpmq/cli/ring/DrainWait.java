@@ -33,7 +33,7 @@ final class DrainWait {
     @Option(
             names = "--wait-drained",
             description =
-                    "Wait until the queues that lose keys have finished all messages from before the change."
+                    "Wait until the queues that lose keys have no messages left from before the change."
                             + " If an earlier change has already set these weights, wait for the messages from before that change.")
     private boolean wanted;
 

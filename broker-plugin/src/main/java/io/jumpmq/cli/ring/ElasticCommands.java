@@ -192,7 +192,7 @@ public final class ElasticCommands {
         @Option(
                 names = "--unset",
                 paramLabel = "ID",
-                description = "Return this member to the x-weight of its consumer. May be repeated.")
+                description = "Let this member use its consumer's x-weight again. May be repeated.")
         private List<String> unset = List.of();
 
         OfWeights(Console console, Tables tables) {
@@ -260,9 +260,8 @@ public final class ElasticCommands {
     @Command(
             name = "set",
             description = {
-                "Sets the weights of named members of an elastic queue, and shows the share of keys that moves.",
-                "These weights override each consumer's x-weight until you remove them with --unset.",
-                "Asks for confirmation if more keys or messages would move than --ask-above allows."
+                "Sets the weights of an elastic queue's members, and shows the share of keys that moves.",
+                "These weights override each consumer's x-weight until you remove them with --unset."
             })
     private static final class SetWeights extends OfWeights {
         @Parameters(

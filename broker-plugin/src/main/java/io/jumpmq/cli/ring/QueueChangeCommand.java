@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Changes the arguments of a running queue, which keeps its messages, bindings and consumers.",
             "You can change any setting that a policy can set, choose where the key and the tenant come from, and make a quorum queue elastic.",
-            "Shows the effect first, and asks for confirmation if the change would lose something, such as messages or pauses."
+            "Shows the effect first, and asks for confirmation if the change would lose something, such as messages or a key's pause."
         })
 public final class QueueChangeCommand implements Callable<Integer> {
     private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,18}\\.[0-9]{1,18}");

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "Checks that a ring is consistent.",
             "For a file, checks the format, the limits and the digest (a checksum), and exits with 2 on failure.",
             "For an exchange, checks that all nodes have the same buckets, and that the buckets match the digest and the binding weights."
-                    + " It also checks that no queue has been abandoned by its consumer, and exits with 1 if a check fails.",
+                    + " It also checks that no queue has been abandoned by its consumer. If any of these checks fails, it exits with 1.",
             "The command also reports messages that reach no queue, and queues that are down or have a critical problem."
                     + " These findings do not change the exit code."
         },

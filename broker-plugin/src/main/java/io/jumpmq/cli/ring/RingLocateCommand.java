@@ -31,10 +31,9 @@ import picocli.CommandLine.Parameters;
         name = "locate",
         description = {
             "Prints the bucket and the destination of each key.",
-            "The ring is an exchange of a running broker, or a ring file."
-                    + " Each output line is key<TAB>bucket<TAB>destination. With --buckets there is no destination.",
+            "Each output line is key<TAB>bucket<TAB>destination. With --buckets, the lines have no destination.",
             "Give the keys as arguments, in UTF-8."
-                    + " If you give none, each line of standard input is a key, read as bytes without a trailing carriage return."
+                    + " If you give none, each line of standard input is a key. The line is read as bytes, and a trailing carriage return is dropped."
         },
         mixinStandardHelpOptions = true)
 final class RingLocateCommand implements Callable<Integer> {
@@ -49,7 +48,7 @@ final class RingLocateCommand implements Callable<Integer> {
     @Option(names = "--hash-seed", paramLabel = "N", description = "The hash seed to use with --buckets. Default: 0.")
     private @Nullable String seed;
 
-    @Option(names = "--buckets", paramLabel = "N", description = "The number of buckets, instead of EXCHANGE.")
+    @Option(names = "--buckets", paramLabel = "N", description = "Hash the keys into N buckets, without using a ring.")
     private @Nullable Long buckets;
 
     @Option(names = "--file", paramLabel = "RING", description = "A ring file, instead of EXCHANGE.")

@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "release",
         description = {
-            "Lets the waiting queues of an ordered ring deliver at once.",
-            "The keys that moved to them may then be processed out of order. 'ring show' lists the waiting queues."
+            "Lets the waiting queues of an ordered ring deliver now, although other queues still have older messages.",
+            "The keys that moved may then be processed out of order. 'ring show' lists the waiting queues."
         },
         mixinStandardHelpOptions = true)
 final class RingReleaseCommand implements Callable<Integer> {

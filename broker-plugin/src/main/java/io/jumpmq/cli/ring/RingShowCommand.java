@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "show",
         description = {
             "Shows each destination's share of the keys, for an exchange or a ring file.",
-            "For an exchange, also shows the node, state, backlog and consumers of each destination, the share of keys whose queues are down, and which queues of an ordered ring are waiting."
+            "For an exchange, also shows the node, state, backlog and consumers of each destination. It then shows the share of keys whose queues are down, and the waiting queues of an ordered ring."
                     + " Message counts cover the whole cluster."
         },
         mixinStandardHelpOptions = true)

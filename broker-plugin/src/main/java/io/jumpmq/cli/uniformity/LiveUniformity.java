@@ -54,17 +54,17 @@ final class LiveUniformity {
             paramLabel = "N",
             description =
                     "Publish N messages with distinct random keys."
-                            + " Use a test exchange: the command first declares the exchange and the queues, and replaces their weights with those in --queues."
-                            + " It refuses queues that have consumers or messages, and an exchange that has other destinations.")
+                            + " Use a test exchange: the command first declares the exchange and the queues, and sets the weights from --queues."
+                            + " It refuses queues that have consumers or messages, and an exchange with destinations that --queues does not list.")
     private @Nullable Long load;
 
-    @Option(names = "--analyze", description = "Test the message counts of the queues. Implied by --load.")
+    @Option(names = "--analyze", description = "Test whether the queues' message counts match their weights. Implied by --load.")
     private boolean analyze;
 
     @Option(
             names = "--reset",
             description = "At the end, delete the exchange, and the queues with all their messages."
-                    + " On a terminal, asks first if a queue has consumers, or the exchange has other destinations.")
+                    + " On a terminal, asks first if a queue has consumers, or the exchange has destinations that --queues does not list.")
     private boolean reset;
 
     @Option(names = "--seed", paramLabel = "N", description = "The seed of the random keys. Default: 1.")

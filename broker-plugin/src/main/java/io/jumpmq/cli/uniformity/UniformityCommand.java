@@ -40,8 +40,8 @@ import picocli.CommandLine.Spec;
             "Tests whether keys spread over destinations in proportion to their weights.",
             "Runs a chi-squared test over the distinct keys, and reports the p-value, the effect size and a verdict.",
             "It reads the keys from the --keys file."
-                    + " With --exchange and no --keys, it counts the messages in the queues of a running broker instead.",
-            "Exits with 1 if the distribution is not uniform or exceeds --max-load."
+                    + " With --load or --analyze, it counts the messages in the queues of a running broker instead.",
+            "Exits with 1 if the distribution is not uniform, or a destination exceeds --max-load."
                     + " Exits with 2 if the input is invalid, there are too few keys, or --load finds the ring in use."
                     + " Exits with 3 if the broker or a queue's node is unreachable, or the broker refuses a request."
         },
@@ -96,7 +96,7 @@ public final class UniformityCommand implements Callable<Integer> {
             names = "--weights",
             paramLabel = "W,W…",
             split = ",",
-            description = "The weights of a new ring. An existing ring with these weights may place keys differently.")
+            description = "Test a new ring with these weights. An existing ring with the same weights may place keys differently.")
     private @Nullable List<String> weights;
 
     @Option(names = "--buckets", paramLabel = "N", description = "Use N destinations of weight 1.")
