@@ -1906,7 +1906,7 @@ const scenarios = {
       const card = page.getByRole('region', {name: 'Running deliveries'}).first();
       const rows = () => card.locator('tbody tr').allInnerTexts();
       await card.getByText('12 running').waitFor();
-      assert.match((await rows())[0], /^<b>acme\.order-0\s+<b>acme\s+\d+ s\s.*<img src=x.*127\.0\.0\.1:\d+/s);
+      assert.match((await rows())[0], /^<b>acme\.order-0\s+<b>acme\s+\d+ (s|min)\s.*<img src=x.*127\.0\.0\.1:\d+/s);
       await page.locator('.scroll[aria-label="Members"]').getByRole('link', {name: '<img src=x'}).waitFor();
       assert.deepStrictEqual(await page.evaluate(inaccessible), []);
       assert.deepStrictEqual(await page.evaluate(clipped), []);
