@@ -756,6 +756,11 @@ const scenarios = {
   },
 
   async history(browser) {
+    // The charts show only the last minute, and a busy machine can take that long to open a window.
+    const window = await Window.open(browser);
+    const {page} = window;
+    await window.login();
+    await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await api('PUT', ['queues', '/', 'charted'], {});
     await api('PUT', ['exchanges', '/', 'charted'], {type: 'fanout'});
     await api('POST', ['bindings', '/', 'e', 'charted', 'q', 'charted'], {});
@@ -766,18 +771,14 @@ const scenarios = {
       return (await answer.json()).messages_details.samples ?? [];
     };
     // Sampled without messages, and with them: what came before the page was opened is in its charts.
-    const sampled = count => eventually(async () => assert.ok((await samples()).some(one => one.sample === count)));
-    await sampled(0);
+    const sampled = (count, times) => eventually(async () => assert.ok((await samples()).filter(one => one.sample === count).length >= times));
+    await sampled(0, 1);
     for (let i = 0; i < 30; i++) {
       await api('POST', ['exchanges', '/', 'charted', 'publish'], {
         routing_key: '', payload: 'x', payload_encoding: 'string', properties: {},
       });
     }
-    await sampled(30);
-    const window = await Window.open(browser);
-    const {page} = window;
-    await window.login();
-    await page.getByRole('heading', {name: 'Overview'}).waitFor();
+    await sampled(30, 2);
     // Of each line the times and values that it shows, as far as the axes tell.
     const highest = title => page.locator('.plot', {has: page.getByRole('heading', {name: title})}).locator('.line.tone-0')
         .evaluate(line => Math.min(...line.getAttribute('points').split(' ').map(point => Number(point.split(',')[1]))));
@@ -862,6 +863,8 @@ const scenarios = {
     };
     const done = page.locator('.notice.done');
     const problem = page.locator('.notice.problem');
+    // An installed clock also follows real time, until it is paused.
+    await page.clock.pauseAt(new Date(Date.now() + 3_600_000));
     await declare('told', true);
     await done.waitFor();
     await page.clock.runFor(5000);

@@ -132,7 +132,9 @@ class LostMajorityIT {
         assertThat(lost.status("POST", "exchanges/%2F/amq.default/publish", message))
                 .isEqualTo(503);
         assertThat(lost.get("problems").toString()).contains("has replaced this node's", "jumpmq store recover");
-        assertThat(survivor.get("problems").toString()).contains("former_node");
+        NodeProcess.await(
+                "the former node is listed",
+                () -> survivor.get("problems").toString().contains("former_node"));
         lost.kill();
         assertThat(CommandLineRun.of("store", "recover", lost.directory().toString())
                         .out())

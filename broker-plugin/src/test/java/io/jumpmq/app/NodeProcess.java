@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -285,6 +286,7 @@ final class NodeProcess {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setHost(host);
         factory.setPort(amqpPort);
+        factory.setHandshakeTimeout(Timeouts.MILLIS); // By default, the client waits only 5 s for each reply.
         factory.setAutomaticRecoveryEnabled(false);
         return factory.newConnection();
     }

@@ -212,6 +212,7 @@ class OverloadIT {
     }
 
     @Test
+    @Tag("timed")
     void definitionsThatAreTooLargeForTheHeapAreRefused() throws Exception {
         List<Integer> codes = Collections.synchronizedList(new ArrayList<>());
         during("", () -> {

@@ -9,6 +9,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.plugins.PluginJars;
 import io.jumpmq.app.watchdog.WatchdogLimits;
 import io.jumpmq.testing.ExpectedLog;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -17,7 +18,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +52,7 @@ class StuckNodeIT {
 
     private static final String STALLS_SOON = "-D" + WatchdogLimits.STALLED_PROPERTY + "=" + STALLED_SECONDS;
     private static final String HANGS_SOON = "-D" + WatchdogLimits.HUNG_PROPERTY + "=" + HUNG_SECONDS;
+    private static final String HANGS_LATE = "-D" + WatchdogLimits.HUNG_PROPERTY + "=600";
     private static final String STALL = "has made no progress for over " + STALLED_SECONDS + " s";
     private static final int EXIT_CODE = 5;
     private static final Pattern LONGEST_TURN =
@@ -124,7 +125,7 @@ class StuckNodeIT {
 
     private static HttpResponse<String> fetch(NodeProcess node, String path) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(node.metricsUri() + path))
-                .timeout(Duration.ofSeconds(20))
+                .timeout(Timeouts.DURATION)
                 .build();
         try {
             return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
@@ -145,6 +146,7 @@ class StuckNodeIT {
     }
 
     @Test
+    @Tag("timed") // The node exits 9 s after it has left service, and an earlier slow turn would hide its stack.
     @ExpectedLog("Exiting with code 5")
     void aNodeThatSpinsLeavesServiceAndThenExitsWithoutLoss() throws Exception {
         NodeProcess node = startAlone(add("alone", STALLS_SOON, HANGS_SOON));
@@ -171,7 +173,7 @@ class StuckNodeIT {
     @Test
     @ExpectedLog("Exiting with code 5")
     void aSuspendedProcessIsNotStuckAndSigtermEndsAStuckOne() throws Exception {
-        NodeProcess node = startAlone(add("alone", STALLS_SOON));
+        NodeProcess node = startAlone(add("alone", STALLS_SOON, HANGS_LATE));
         declare(node, "classic");
         Ledger ledger = new Ledger(node, "work");
         ledger.awaitConfirms();
@@ -230,7 +232,7 @@ class StuckNodeIT {
 
     @Test
     void theOtherNodesTakeOverFromOneThatSleepsAndItReturns() throws Exception {
-        NodeProcess stuck = add("n1", STALLS_SOON).start(options()).awaitReady();
+        NodeProcess stuck = add("n1", STALLS_SOON, HANGS_LATE).start(options()).awaitReady();
         String[] joining = options("--join", "127.0.0.1:" + stuck.clusterPort);
         NodeProcess other = add("n2").start(joining);
         add("n3").start(joining).awaitReady();
@@ -246,7 +248,8 @@ class StuckNodeIT {
         awaitReadiness(stuck, 503);
         ledgers.get(0).awaitDisconnect();
         ledgers.get(1).awaitConfirms();
-        assertThat(other.get("problems").toString()).contains(STALL);
+        NodeProcess.await(
+                "the stall is listed", () -> other.get("problems").toString().contains(STALL));
         assertThat(probe(stuck, "ready").body()).as("the node is still stuck").contains(STALL);
         Files.delete(sleeping);
         awaitReadiness(stuck, 200);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ class ReadmeJavaTest {
             ReadmeExample.declareElastic(channel, new byte[0]); // Unroutable, until the queue is bound.
             channel.queueBind("jobs", "jobs", "");
             ReadmeExample.declareElastic(channel, new byte[0]);
-            channel.waitForConfirmsOrDie(10_000);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             assertThat(channel.messageCount("jobs")).isEqualTo(1);
         });
     }

@@ -45,6 +45,10 @@ class WorkersPageTest {
     private static final Path DOCS = Path.of("..", "docs");
     private static final Pattern PROGRAM = Pattern.compile("(?s)```\\w+\\n((?://|#) (\\S+)\\n.*?)```");
     private static final String TIMEOUT_MILLIS = "6000";
+
+    /** A worker extends its job after a third of this time, so a busy machine may delay it by 12 s. */
+    private static final String LEASE_MILLIS = "18000";
+
     private static final String NODE_HANDLER = """
             module.exports = async (message, signal) => {
               const response = await fetch(process.env.SERVICE_URL, {method: 'POST', body: message.content, signal});
@@ -101,7 +105,7 @@ class WorkersPageTest {
     @ParameterizedTest
     @ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
     void aWorkerBacksOffExtendsALongJobAndFinishesItOnSigterm(String program) throws Exception {
-        Process worker = start(program, TIMEOUT_MILLIS);
+        Process worker = start(program, LEASE_MILLIS, LEASE_MILLIS);
         await().untilAsserted(() -> assertThat(api.get("connections")
                         .json()
                         .at("/0/client_properties/connection_name")
@@ -136,7 +140,7 @@ class WorkersPageTest {
     @ParameterizedTest
     @ValueSource(strings = {"worker.py", "Worker.java", "SpringWorker.java", "work.js"})
     void aWorkerContinuesAfterTheBrokerHasCancelledItForAHang(String program) throws Exception {
-        start(program, "600000"); // The job times out before its first extension.
+        start(program, TIMEOUT_MILLIS, "600000"); // The job times out before its first extension.
 
         connect().basicPublish("jobs", "a.1", null, "hangs".getBytes(UTF_8));
 
@@ -195,10 +199,10 @@ class WorkersPageTest {
     }
 
     /** Starts a worker under a short consumer timeout, and waits until it consumes. */
-    private Process start(String program, String leaseMillis) throws Exception {
+    private Process start(String program, String timeoutMillis, String leaseMillis) throws Exception {
         api.put(
                         "policies/%2F/short",
-                        "{\"pattern\": \".\", \"definition\": {\"consumer-timeout\": " + TIMEOUT_MILLIS + "}}")
+                        "{\"pattern\": \".\", \"definition\": {\"consumer-timeout\": " + timeoutMillis + "}}")
                 .expect(201);
         HttpServer service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         service.createContext("/", this::answer);
