@@ -47,7 +47,9 @@ public final class CtlCommand extends VerbCommand {
             description = "Delete a queue only if it has no consumers.")
     boolean ifUnused;
 
-    @Option(names = "--global", description = "Apply the verb to all virtual hosts. For list_user_limits: list all users' limits.")
+    @Option(
+            names = "--global",
+            description = "Apply the verb to all virtual hosts. For list_user_limits: list all users' limits.")
     boolean global;
 
     @Option(names = "--user", paramLabel = "NAME", description = "The user whose limits are listed. Default: guest.")

@@ -114,7 +114,8 @@ public final class QueuesCommand extends VerbCommand {
 
     @Option(
             names = "--hex",
-            description = "Read the key as hexadecimal bytes. If you give a tenant but no key, read the tenant's name as hexadecimal bytes.")
+            description =
+                    "Read the key as hexadecimal bytes. If you give a tenant but no key, read the tenant's name as hexadecimal bytes.")
     private boolean hex;
 
     @Option(

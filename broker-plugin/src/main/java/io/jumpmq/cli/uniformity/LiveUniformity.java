@@ -58,7 +58,9 @@ final class LiveUniformity {
                             + " It refuses queues that have consumers or messages, and an exchange with destinations that --queues does not list.")
     private @Nullable Long load;
 
-    @Option(names = "--analyze", description = "Test whether the queues' message counts match their weights. Implied by --load.")
+    @Option(
+            names = "--analyze",
+            description = "Test whether the queues' message counts match their weights. Implied by --load.")
     private boolean analyze;
 
     @Option(

@@ -96,7 +96,8 @@ public final class UniformityCommand implements Callable<Integer> {
             names = "--weights",
             paramLabel = "W,W…",
             split = ",",
-            description = "Test a new ring with these weights. An existing ring with the same weights may place keys differently.")
+            description =
+                    "Test a new ring with these weights. An existing ring with the same weights may place keys differently.")
     private @Nullable List<String> weights;
 
     @Option(names = "--buckets", paramLabel = "N", description = "Use N destinations of weight 1.")
