@@ -65,8 +65,9 @@ final class LiveUniformity {
 
     @Option(
             names = "--reset",
-            description = "At the end, delete the exchange, and the queues with all their messages."
-                    + " On a terminal, asks first if a queue has consumers, or the exchange has destinations that --queues does not list.")
+            description =
+                    "At the end, delete the exchange, and the queues with all their messages."
+                            + " On a terminal, asks first if a queue has consumers, or the exchange has destinations that --queues does not list.")
     private boolean reset;
 
     @Option(names = "--seed", paramLabel = "N", description = "The seed of the random keys. Default: 1.")
