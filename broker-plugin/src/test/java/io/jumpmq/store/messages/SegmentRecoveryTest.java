@@ -308,6 +308,26 @@ class SegmentRecoveryTest {
     }
 
     @Test
+    void aTailOfMoreThanAMebibyteIsWrittenAgainUpToItsEnd() throws IOException {
+        int messages = 1_500;
+        SmallLog large = new SmallLog(new SimulatedDisk(), 4 << 20);
+        large.append(0, 1);
+        large.flush();
+        large.append(1, messages);
+        Commit commit = Objects.requireNonNull(large.log.write());
+        large.disk.failOneFlush(0);
+        assertThatThrownBy(commit::flush).isInstanceOf(IOException.class);
+        disk = large.disk.kill();
+
+        read().settle();
+
+        assertThat(disk.writtenBytes()).isEqualTo((messages - 1L) * RECORD + Records.size(2));
+        disk = disk.flushed();
+        assertThat(positions()).hasSize(messages);
+        assertThat(damage).isEmpty();
+    }
+
+    @Test
     void aRecordThatChangesBeforeItIsWrittenAgainFailsTheStart() throws IOException {
         failAFlush();
         SegmentRecovery found = read();

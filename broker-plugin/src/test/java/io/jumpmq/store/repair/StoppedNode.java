@@ -203,6 +203,15 @@ final class StoppedNode {
         return CatalogRecovery.read(catalog, DamageHandler.REFUSED);
     }
 
+    /** Checks that no file is open. Afterwards, the disk's files must not be used. */
+    static void assertClosed(SimulatedDisk disk) throws IOException {
+        for (String name : disk.list()) {
+            assertThat(disk.recycle(name, name))
+                    .as("whether %s is closed", name)
+                    .isTrue();
+        }
+    }
+
     int writes() {
         return catalog.changes() + messages.changes() + consensus.changes();
     }

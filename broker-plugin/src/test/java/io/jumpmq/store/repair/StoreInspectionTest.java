@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.format.Records;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -222,6 +224,43 @@ class StoreInspectionTest {
 
         node.messages.delete(SegmentSummary.name(2));
         assertThat(node.check().findings()).isNotEmpty().doesNotContain(lost);
+    }
+
+    @Test
+    void theMessagesOfASegmentWithADamagedHeaderAreNotCalledLost() throws IOException {
+        StoppedNode node = withQueue().holding(1, 1).summarized();
+        node.flip("messages/" + Segment.name(2), 0, 1);
+
+        assertThat(node.check().findings()).extracting(Finding::what).containsExactly("the file header is invalid");
+    }
+
+    @Test
+    void aSegmentThatIsCutOffAnywhereWithinARecordIsReported() throws IOException {
+        StoppedNode node = withQueue().holding(1, 1).run(log -> log.delete(1, 0));
+        Dumped record = node.record("deleted", QUEUE);
+        byte[] whole = node.messages.content(Segment.name(3)).clone();
+
+        for (int left = 0; left < record.size(); left++) {
+            node.messages.replace(Segment.name(3), ByteBuffer.wrap(Arrays.copyOf(whole, (int) record.offset() + left)));
+
+            Report report = node.check();
+
+            assertThat(report.starts()).as("with %d bytes", left).isFalse();
+            assertThat(report.findings())
+                    .as("with %d bytes", left)
+                    .allMatch(finding -> finding.file().equals(record.file()));
+        }
+    }
+
+    @Test
+    void aCheckLeavesNoFileOpen() throws IOException {
+        StoppedNode node = withQueue().holding(1, 1);
+        SimulatedDisk messages = node.messages.kill();
+
+        StoreInspection.open(() -> {}, new StoreDisks(node.catalog, messages, node.consensus))
+                .check();
+
+        StoppedNode.assertClosed(messages);
     }
 
     @Test

@@ -75,6 +75,20 @@ class StoreMigrationTest {
     }
 
     @Test
+    void aMigrationLeavesNoFileOpen() throws IOException {
+        StoppedNode node = ofEarlierFormat(StoppedNode.standalone());
+        SimulatedDisk catalog = node.catalog.kill();
+        SimulatedDisk messages = node.messages.kill();
+
+        assertThat(StoreInspection.open(() -> {}, new StoreDisks(catalog, messages, node.consensus))
+                        .migrate(false))
+                .isNotEmpty();
+
+        StoppedNode.assertClosed(catalog);
+        StoppedNode.assertClosed(messages);
+    }
+
+    @Test
     void aMemberIsToldOfItsOwnQuorumQueuesAndOfUnfinishedMoves() throws IOException {
         QueueMove move = QueueMove.begun(new QueueSite(SELF, 1));
         StoppedNode node = ofEarlierFormat(StoppedNode.member(

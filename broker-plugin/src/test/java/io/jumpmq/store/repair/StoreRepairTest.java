@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.Elections;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.NodeTags;
@@ -22,6 +23,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.User;
+import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.catalog.CatalogJournal;
 import io.jumpmq.store.catalog.IncarnationFile;
 import io.jumpmq.store.catalog.LeavingMark;
@@ -34,6 +36,8 @@ import io.jumpmq.store.repair.StoppedNode.Dumped;
 import io.jumpmq.store.repair.StoreInspection.Finding;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -109,6 +113,18 @@ class StoreRepairTest {
         assertThat(node.messages.content(name + ".damaged")).isEqualTo(original);
         assertThat(identity(node)).isEqualTo(SELF.node());
         assertThat(node.catalog.list()).doesNotContain(LostDataMark.NAME);
+    }
+
+    @Test
+    void aFinishedRepairSurvivesAPowerLoss() throws IOException {
+        StoppedNode node = withThreeQueues();
+        node.damage(node.record("message", "'a'"));
+
+        node.repair();
+
+        StoreDisks left =
+                new StoreDisks(node.catalog.withoutUnflushed(), node.messages.withoutUnflushed(), node.consensus);
+        assertThat(StoreInspection.open(() -> {}, left).check().findings()).isEmpty();
     }
 
     @Test
@@ -245,6 +261,32 @@ class StoreRepairTest {
     }
 
     @Test
+    void eachRepairSaltsThePasswordOfGuestAnew() throws IOException {
+        List<String> users = new ArrayList<>();
+        for (StoppedNode node : List.of(StoppedNode.standalone(), StoppedNode.standalone())) {
+            node.catalog.delete(Manifest.NAME);
+            node.repair();
+            catalog(node).snapshot().stream()
+                    .filter(Change.UserPut.class::isInstance)
+                    .forEach(user -> users.add(HexFormat.of().formatHex(ChangeCodec.encode(user))));
+        }
+
+        assertThat(users).hasSize(2).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void noQueueIsCreatedForAnUnknownIdWithoutMessages() throws IOException {
+        StoppedNode node = StoppedNode.standalone().holding(6, 1).run(log -> log.saveTable(7, new byte[3]));
+        node.catalog.delete(Manifest.NAME);
+
+        node.repair();
+
+        assertThat(catalog(node).requireVhost("/").queues())
+                .extracting(QueueRecord::name)
+                .containsExactly("recovered-6");
+    }
+
+    @Test
     void guestIsCreatedOnlyIfNoAdministratorIsLeftAndTheNameIsFree() throws IOException {
         assertThat(usersAfterRepair(ADMINISTRATOR)).containsExactly("ann[administrator]");
         assertThat(usersAfterRepair(user("bob"))).containsOnly("bob[]", "guest[administrator]");
@@ -309,6 +351,38 @@ class StoreRepairTest {
 
         assertThat(identity(node)).isEqualTo(SELF.node());
         assertThat(new LostDataMark(node.catalog).isSet()).isTrue();
+    }
+
+    @Test
+    void aMemberStaysIfTheMessagesOfAQueueThatItsCatalogLacksWereNotFlushed() throws IOException {
+        StoppedNode node = StoppedNode.member(queue("q", 9, SELF)).holding(9, 2);
+        Watermark flushed = Watermark.read(node.messages);
+        node.holding(10, 1);
+        flushed.create(node.messages);
+        node.damage(node.record("message", "'q'"));
+
+        assertThat(advice(node.inspection().repair(OfflineReplay::run))).startsWith("start the node as usual");
+
+        assertThat(identity(node)).isEqualTo(SELF.node());
+    }
+
+    @Test
+    void theAdviceNamesNoOldNodeIfItsIdentityIsLost() throws IOException {
+        StoppedNode node = StoppedNode.member();
+        node.catalog.delete(IncarnationFile.NAME);
+        node.consensus.delete(Segment.name(1));
+
+        assertThat(advice(node.repair())).contains("remove the old node with 'jumpmq cluster forget'");
+    }
+
+    @Test
+    void theMessagesOfAMembersNewestQueueAreNoDamageIfThatWasDeleted() throws IOException {
+        StoppedNode node = StoppedNode.member(queue("q", 8, SELF), new Change.QueueIdsReserved(9));
+        node.holding(8, 2).holding(9, 1).damage(node.record("message", "'q'"));
+
+        assertThat(advice(node.repair())).startsWith("start the node as usual");
+
+        assertThat(identity(node)).isEqualTo(SELF.node());
     }
 
     @Test
