@@ -38,6 +38,7 @@
     <included.tests />
     <excluded.tests>slow | sweep | long | timed</excluded.tests>
     <slow.skip>true</slow.skip>
+    <!-- Three forks keep two cores busy. More would only bring each test nearer to its timeouts. -->
     <failsafe.forks>3</failsafe.forks>
     <!-- The build warns of each test that takes longer. The profiles for slow tests have no such limit. -->
     <test.warning.seconds>30</test.warning.seconds>

@@ -776,8 +776,7 @@
     <profile>
       <!--
         Slow tests mostly wait, and slow integration tests mostly compute. Failsafe runs both kinds in one pool, so that they
-        overlap. Three forks keep two cores busy, and more only bring each test nearer to its timeouts. In this order, the longest
-        classes start early.
+        overlap. In this order, the longest classes start early.
       -->
       <id>slow</id>
       <build>
@@ -796,7 +795,6 @@
               <execution>
                 <id>default</id>
                 <configuration>
-                  <forkCount>3</forkCount>
                   <runOrder>reversealphabetical</runOrder>
                   <includes>
                     <include>**/*Test.java</include>

@@ -32,11 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Limits what a message of 1,000 bytes costs the broker, in counts: the memory
- * that its threads allocate, how often they sleep, their read and write system calls, and the bytes appended to the
- * log. Each limit was set 25 % above the usual measured value. The margin is 50 % for sleeps, and for the system calls
- * of batched messages, because both depend on timing. A code change that exceeds a limit has made every message more
- * expensive.
+ * Limits what a message of 1,000 bytes costs the broker: the memory that its threads allocate, how often they sleep,
+ * their read and write system calls, and the bytes appended to the log. Each limit was set 25 % above the usual measured
+ * value. The margin is 50 % for sleeps, and for the system calls of batched messages, because both depend on timing. A
+ * code change that exceeds a limit has made every message more expensive.
  *
  * <p>The counts include the broker's periodic work, whose share grows when the messages take longer. So the test needs an
  * idle machine.

@@ -181,7 +181,7 @@ class KeyedWorkStoryTest {
 
     @Test
     @Tag("slow")
-    @Timeout(value = 45, unit = TimeUnit.MINUTES) // Beside the other slow tests, these seeds take 10 to 16 minutes.
+    @Timeout(value = 45, unit = TimeUnit.MINUTES) // On a busy machine, these seeds can take over 15 minutes.
     void allFeaturesWorkTogether() {
         run(Seeds.from(2, SEEDS_OF_THE_GATE - 1), FREQUENT_EVENTS);
     }

@@ -83,7 +83,7 @@ class LogTailTest {
 
     private static Catalog catalog(StoppedNode node) throws IOException {
         assertThat(node.check().findings()).isEmpty();
-        return new CatalogReplay(node.recovered().changes()).catalog();
+        return node.replayedCatalog();
     }
 
     private static Catalog recovered(StoppedNode node, LogReplay replay) throws IOException {

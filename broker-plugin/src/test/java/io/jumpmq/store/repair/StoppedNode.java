@@ -3,6 +3,7 @@ package io.jumpmq.store.repair;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
@@ -201,6 +202,10 @@ final class StoppedNode {
     /** The catalog as a start would find it. */
     CatalogRecovery.Found recovered() throws IOException {
         return CatalogRecovery.read(catalog, DamageHandler.REFUSED);
+    }
+
+    Catalog replayedCatalog() throws IOException {
+        return new CatalogReplay(recovered().changes()).catalog();
     }
 
     /** Checks that no file is open. Afterwards, the disk's files must not be used. */

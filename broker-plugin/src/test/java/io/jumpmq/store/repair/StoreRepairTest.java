@@ -56,10 +56,6 @@ class StoreRepairTest {
         return new Change.UserPut(name, PasswordHash.of("secret", new byte[4]), Set.of(tags));
     }
 
-    private static Catalog catalog(StoppedNode node) throws IOException {
-        return new CatalogReplay(node.recovered().changes()).catalog();
-    }
-
     private static NodeId identity(StoppedNode node) throws IOException {
         return IncarnationFile.read(node.catalog).node();
     }
@@ -200,7 +196,7 @@ class StoreRepairTest {
         node.repair();
 
         assertThat(Manifest.read(node.messages)).isEqualTo(Manifest.EMPTY);
-        assertThat(catalog(node).requireVhost("/").queues()).hasSize(3);
+        assertThat(node.replayedCatalog().requireVhost("/").queues()).hasSize(3);
     }
 
     // The catalog.
@@ -224,7 +220,7 @@ class StoreRepairTest {
                                 .startsWith("discarded because it depends on lost data")
                                 .contains("gone"));
 
-        assertThat(catalog(node).requireVhost("lost").queues())
+        assertThat(node.replayedCatalog().requireVhost("lost").queues())
                 .extracting(QueueRecord::name)
                 .containsOnly("a", "b");
         assertThat(node.catalog.list())
@@ -241,7 +237,7 @@ class StoreRepairTest {
 
         node.repair();
 
-        Catalog catalog = catalog(node);
+        Catalog catalog = node.replayedCatalog();
         assertThat(catalog.requireVhost("/").requireQueue("recovered-6").id()).isEqualTo(6);
         assertThat(catalog.users()).singleElement().satisfies(user -> {
             assertThat(user.name()).isEqualTo("guest");
@@ -255,7 +251,7 @@ class StoreRepairTest {
         StoppedNode node = StoppedNode.standalone(user);
         node.catalog.delete(Manifest.NAME);
         node.repair();
-        return catalog(node).users().stream()
+        return node.replayedCatalog().users().stream()
                 .map(one -> one.name() + one.tags())
                 .toList();
     }
@@ -266,7 +262,7 @@ class StoreRepairTest {
         for (StoppedNode node : List.of(StoppedNode.standalone(), StoppedNode.standalone())) {
             node.catalog.delete(Manifest.NAME);
             node.repair();
-            catalog(node).snapshot().stream()
+            node.replayedCatalog().snapshot().stream()
                     .filter(Change.UserPut.class::isInstance)
                     .forEach(user -> users.add(HexFormat.of().formatHex(ChangeCodec.encode(user))));
         }
@@ -281,7 +277,7 @@ class StoreRepairTest {
 
         node.repair();
 
-        assertThat(catalog(node).requireVhost("/").queues())
+        assertThat(node.replayedCatalog().requireVhost("/").queues())
                 .extracting(QueueRecord::name)
                 .containsExactly("recovered-6");
     }
@@ -311,13 +307,15 @@ class StoreRepairTest {
 
         node.repair();
 
-        assertThat(catalog(node).vhosts()).allMatch(vhost -> vhost.queues().isEmpty());
+        assertThat(node.replayedCatalog().vhosts())
+                .allMatch(vhost -> vhost.queues().isEmpty());
     }
 
     private static void assertTwoRepairsRecover(StoppedNode node, long queue) throws IOException {
         node.inspection().repair(OfflineReplay::run);
         node.repair();
-        assertThat(catalog(node).requireVhost("/").queue("recovered-" + queue)).isNotNull();
+        assertThat(node.replayedCatalog().requireVhost("/").queue("recovered-" + queue))
+                .isNotNull();
     }
 
     @Test
@@ -391,7 +389,7 @@ class StoreRepairTest {
 
         assertThat(advice(node.repair())).contains("remove the old node " + SELF.node(), "its classic queues");
 
-        assertThat(catalog(node).requireVhost("/").queues())
+        assertThat(node.replayedCatalog().requireVhost("/").queues())
                 .extracting(QueueRecord::name)
                 .containsOnly("q", "recovered-10");
     }
@@ -413,9 +411,9 @@ class StoreRepairTest {
 
         assertThat(advice(node.repair())).contains("all its queues, which the cluster may lack");
 
-        assertThat(catalog(node).snapshot())
+        assertThat(node.replayedCatalog().snapshot())
                 .map(Change::toString)
-                .isEqualTo(catalog(alone).snapshot().stream()
+                .isEqualTo(alone.replayedCatalog().snapshot().stream()
                         .filter(change -> !(change instanceof Change.NodeStarted))
                         .map(Change::toString)
                         .toList());
