@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class VersionTest {
     private static final String POM_VERSION = "<artifactId>jumpmq</artifactId>\\s*<version>(.+?)<";
+    private static final String DEPENDENCY_VERSION = "io.jumpmq</groupId>\\s*<artifactId>.+\\s*<version>(.+?)<";
     private static final String NEWEST_SECTION = "(?s)\\A.*?^## (\\d\\S+)";
 
     @ParameterizedTest
@@ -27,9 +28,9 @@ class VersionTest {
         "broker-plugin/src/dist/chart/Chart.yaml, ^(?:version|appVersion): (.+)",
         "CHANGELOG.md," + NEWEST_SECTION,
         "README.md, is young \\((.+?)\\)",
-        "exchange-core/README.md, <version>(0.+?)<",
+        "exchange-core/README.md," + DEPENDENCY_VERSION,
         "docs/integrate/embedding.md, in version `(.+?)`",
-        "docs/integrate/embedding.md, <version>(0.+?)<"
+        "docs/integrate/embedding.md," + DEPENDENCY_VERSION
     })
     void everyCopyOfTheVersionMatchesTheRootPom(String file, String pattern) throws IOException {
         String version = find("pom.xml", POM_VERSION).get(0);
