@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** AMQP 1.0 clients that publish to the ring "hash" and consume, until they are closed or the broker dies. */
 final class Amqp10Load {
@@ -90,21 +91,21 @@ final class Amqp10Load {
      *
      * @param first the number of the first message; each body begins with the name {@code hash10:NUMBER} and a
      *     semicolon
-     * @param until when to stop, by {@link System#nanoTime}
+     * @param publishes whether to continue
      */
-    void publish(int first, int count, long until) {
+    void publish(int first, int count, BooleanSupplier publishes) {
         start("publisher-10", () -> {
             ArrayDeque<Sent> open = new ArrayDeque<>();
             try {
                 SplittableRandom sizes = new SplittableRandom(first);
-                for (int i = 0; i < count && goesOn(until); i++) {
+                for (int i = 0; i < count && goesOn(publishes); i++) {
                     String name = "hash10:" + (first + i);
                     byte[] body = java.util.Arrays.copyOf((name + ";").getBytes(UTF_8), 30 + sizes.nextInt(2000));
                     ledger.published(name);
                     open.add(new Sent(
                             name,
                             sender.send(Message.create(body).durable(true).to("/exchanges/hash/key-" + i % 500))));
-                    while (settle(open) > MAX_OPEN && goesOn(until)) {
+                    while (settle(open) > MAX_OPEN && goesOn(publishes)) {
                         LockSupport.parkNanos(PAUSE_NANOS);
                     }
                 }
@@ -114,8 +115,8 @@ final class Amqp10Load {
         });
     }
 
-    private boolean goesOn(long until) {
-        return !closed && System.nanoTime() < until;
+    private boolean goesOn(BooleanSupplier publishes) {
+        return !closed && publishes.getAsBoolean();
     }
 
     private record Sent(String name, Tracker tracker) {}

@@ -3,6 +3,7 @@ package io.jumpmq.crash;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AlreadyClosedException;
@@ -37,8 +38,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +74,7 @@ class CrashIT {
     private static final int PUBLISHERS = 2;
     private static final int MANY_UNCONFIRMED = 200;
     private static final int FEW_UNCONFIRMED = 4;
+    private static final int FIRST_CONFIRMS = 10;
     private static final long PAUSE_NANOS = 50_000;
 
     /** The range of message numbers for each publisher of each round, so that names are unique. */
@@ -219,7 +223,7 @@ class CrashIT {
         int first = nextNumber;
         nextNumber += NUMBERS;
         Thread publisher =
-                new Thread(() -> publish(publishing, "direct", first, Long.MAX_VALUE, FEW_UNCONFIRMED), "publisher");
+                new Thread(() -> publish(publishing, "direct", first, () -> true, FEW_UNCONFIRMED), "publisher");
         publisher.start();
         assertThat(deliveries.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
         broker.kill();
@@ -357,22 +361,28 @@ class CrashIT {
         others.consume("hash-3");
         List<Thread> publishers = new ArrayList<>();
         long duration = TimeUnit.MILLISECONDS.toNanos(random.nextInt(20, 400));
-        long until = end == End.STOP_UNDER_LOAD ? Long.MAX_VALUE : System.nanoTime() + duration;
+        AtomicBoolean publishes = new AtomicBoolean(true);
         for (int publisher = 0; publisher < PUBLISHERS; publisher++) {
             Channel channel = connection.createChannel();
             int first = nextNumber;
             nextNumber += NUMBERS;
             String exchange = EXCHANGES.get(publisher % EXCHANGES.size());
             Thread thread = new Thread(
-                    () -> publish(channel, exchange, first, until, MANY_UNCONFIRMED), "publisher-" + publisher);
+                    () -> publish(channel, exchange, first, publishes::get, MANY_UNCONFIRMED),
+                    "publisher-" + publisher);
             thread.start();
             publishers.add(thread);
         }
-        others.publish(nextNumber, NUMBERS, until);
+        others.publish(nextNumber, NUMBERS, publishes::get);
         nextNumber += NUMBERS;
-        if (end == End.STOP_UNDER_LOAD) {
+        try {
+            awaitFirstConfirms();
             LockSupport.parkNanos(duration);
-            broker.stop();
+            if (end == End.STOP_UNDER_LOAD) {
+                broker.stop();
+            }
+        } finally {
+            publishes.set(false);
         }
         for (Thread publisher : publishers) {
             publisher.join();
@@ -391,6 +401,19 @@ class CrashIT {
             }
             others.close();
         }
+    }
+
+    /** A new broker on a busy machine can take longer for its first confirms than the random part of a round lasts. */
+    private void awaitFirstConfirms() {
+        for (String publisher : List.of("hash:", "direct:", "hash10:")) {
+            await("confirms for " + publisher).until(() -> confirmedFor(publisher) >= FIRST_CONFIRMS);
+        }
+    }
+
+    private long confirmedFor(String publisher) {
+        return ledger.entrySet().stream()
+                .filter(one -> one.getKey().startsWith(publisher) && one.getValue().confirmed)
+                .count();
     }
 
     /** Records the events of the AMQP 1.0 clients in the same ledger. */
@@ -429,7 +452,7 @@ class CrashIT {
         }
     }
 
-    private void publish(Channel channel, String exchange, int first, long until, int unconfirmed) {
+    private void publish(Channel channel, String exchange, int first, BooleanSupplier publishes, int unconfirmed) {
         Map<String, Known> mine = ledger;
         ConcurrentSkipListMap<Long, String> open = new ConcurrentSkipListMap<>();
         try {
@@ -443,7 +466,7 @@ class CrashIT {
                     (tag, multiple) -> wrong.add("a nack for " + open.get(tag)));
             SplittableRandom sizes = new SplittableRandom(first);
             int i = 0;
-            while (i < NUMBERS && System.nanoTime() < until && channel.isOpen()) {
+            while (i < NUMBERS && publishes.getAsBoolean() && channel.isOpen()) {
                 if (open.size() > unconfirmed) {
                     LockSupport.parkNanos(PAUSE_NANOS); // This leaves the CPU to the broker.
                     continue;
