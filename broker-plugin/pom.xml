@@ -918,7 +918,7 @@
                   </targetClasses>
                   <targetTests>
                     <param>~io.jumpmq.broker.queue.(InheritedWaits|KeyPause|LastOutcome|LongDelays|LostDelays|OutageRules|PackedKeys|PostponedCount|RefusedKey|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
-                    <param>~io.jumpmq.broker.queue.(BatchFailure|DelayedRetry|HungHandler|ParkedKeys|RetryEdges|TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
+                    <param>~io.jumpmq.broker.queue.(BatchFailure|DelayedRetry|FatalTurns|HungHandler|ParkedKeys|RestoredSlices|RetryEdges|TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.retry.*Test</param>
                   </targetTests>
                 </configuration>
@@ -940,7 +940,7 @@
                     <param>~io.jumpmq.broker.queue.(BoundedOvertaking|BucketLoads|LateAcknowledgement|LengthLimit|LifeCycle|LineLimit|LoadWaits|ProbeDelivery|QuorumPriority|Relay)Test</param>
                     <param>~io.jumpmq.broker.queue.(SingleActiveConsumer|TenantLimits|TenantTurns|UnsettledDeliveries|WaitingDeadLetters|WaitingSuspect|WorkerRequests)Test</param>
                     <param>~io.jumpmq.broker.queue.(DeepPrefetch|DispatchEdges|ElasticQueue|KeyChange|Lag|LateMessage|Lending|ParkedKeys|RetryEdges|RetryRules)Test</param>
-                    <param>~io.jumpmq.broker.queue.(ConsumerCapacity|Obstacles)Test</param>
+                    <param>~io.jumpmq.broker.queue.(ConsumerCapacity|InheritedBacklog|Obstacles|RestoredSlices)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>
                   </targetTests>
