@@ -91,9 +91,15 @@ class CrashIT {
     /** How a broker ends. */
     private enum End {
         KILL,
+        /** A kill that does not wait for the first confirms, so that it can hit the first writes. */
+        EARLY_KILL,
         STOP,
         /** An orderly stop while clients publish and acknowledge. */
-        STOP_UNDER_LOAD
+        STOP_UNDER_LOAD;
+
+        boolean isKill() {
+            return this == KILL || this == EARLY_KILL;
+        }
     }
 
     /** What is known of a message, by its name. */
@@ -140,13 +146,11 @@ class CrashIT {
         for (int round = 0; round <= ROUNDS; round++) {
             try (Broker broker = new Broker()) {
                 again += drain(broker, inOrder, "seed " + SEED + ", after round " + round);
-                confirmed += (int) ledger.values().stream()
-                        .filter(known -> known.confirmed)
-                        .count();
+                confirmed += (int) confirmedFor("");
                 fetched = ledger;
                 ledger = new ConcurrentHashMap<>();
                 End end = end(round);
-                inOrder = end != End.KILL;
+                inOrder = !end.isKill();
                 if (round < ROUNDS) {
                     load(broker, end);
                 }
@@ -250,8 +254,10 @@ class CrashIT {
     private static End end(int round) {
         if (round % 8 == 7 || round == ROUNDS) {
             return End.STOP;
+        } else if (round % 8 == 3 || STOPS_ONLY) {
+            return End.STOP_UNDER_LOAD;
         }
-        return round % 8 == 3 || STOPS_ONLY ? End.STOP_UNDER_LOAD : End.KILL;
+        return round % 8 == 5 ? End.EARLY_KILL : End.KILL;
     }
 
     /** A broker in a process of its own, on this test's directory. */
@@ -376,7 +382,9 @@ class CrashIT {
         others.publish(nextNumber, NUMBERS, publishes::get);
         nextNumber += NUMBERS;
         try {
-            awaitFirstConfirms();
+            if (end != End.EARLY_KILL) {
+                awaitFirstConfirms();
+            }
             LockSupport.parkNanos(duration);
             if (end == End.STOP_UNDER_LOAD) {
                 broker.stop();
@@ -396,7 +404,7 @@ class CrashIT {
             others.close();
             ledger.values().forEach(message -> message.settled = message.acknowledged);
         } else {
-            if (end == End.KILL) {
+            if (end.isKill()) {
                 broker.kill();
             }
             others.close();
@@ -410,9 +418,10 @@ class CrashIT {
         }
     }
 
-    private long confirmedFor(String publisher) {
+    /** Counts this round's confirmed messages whose names have a prefix. */
+    private long confirmedFor(String prefix) {
         return ledger.entrySet().stream()
-                .filter(one -> one.getKey().startsWith(publisher) && one.getValue().confirmed)
+                .filter(one -> one.getKey().startsWith(prefix) && one.getValue().confirmed)
                 .count();
     }
 
