@@ -213,6 +213,7 @@ stage_uniformity() {
     ! cmp --silent "$hash" "$copy/$hash" || fail "the stage no longer knows how to break $hash"
     ! "$copy/stats-tests/chi-squared/run" | tee "$copy/output" || fail "the chi-squared suite passes with a biased hash"
     grep --quiet '^every algorithm spreads .* FAIL$' "$copy/output"
+    rm -rf "$copy" # Otherwise the run would count the expected failures in the copy's reports.
 }
 
 stage_release() {
