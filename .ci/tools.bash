@@ -76,7 +76,7 @@ install_frameworks() {
 }
 
 install_tools() {
-    if wanted slow || wanted sweeps || wanted long; then install_clients; fi
+    if wanted slow || wanted sweeps || wanted long || wanted timed || wanted timed-long; then install_clients; fi
     if wanted tarball; then install_debian iproute2 unzip; fi
     if wanted examples; then install_debian iproute2 python3-pika; fi
     if wanted rabbitmq || wanted conformance; then install_rabbitmq; fi
