@@ -69,7 +69,7 @@ public record EffectiveSetting(
         if (settings.deduplication().isEnabled()) {
             listing.add(QueueSetting.DEDUPLICATION_HEADER);
         }
-        listing.addIfSet(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED);
+        listing.addIfSet(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED, QueueSetting.EXPECTED_WAIT);
         if (queue.hasTenants()) {
             listing.addIfSet(
                     QueueSetting.TENANT_HEADER,

@@ -103,6 +103,8 @@ public final class QueueArguments {
                 : OptionalInt.of((int)
                         (limit.getAsLong() < 0 ? Integer.MAX_VALUE : Math.min(Integer.MAX_VALUE, limit.getAsLong())));
         OptionalLong timeout = number(QueueSetting.CONSUMER_TIMEOUT);
+        // A policy's timeout has no maximum, and a deadline must not overflow.
+        timeout = timeout.orElse(0) > SettingValues.MAX_MILLIS ? OptionalLong.of(SettingValues.MAX_MILLIS) : timeout;
         String idHeader = text(QueueSetting.DEDUPLICATION_HEADER);
         return new QueueSettings(
                 quorum,
@@ -125,14 +127,15 @@ public final class QueueArguments {
                         ? OptionalInt.of(exchange == null ? Integer.MAX_VALUE : ELASTIC_DELIVERY_LIMIT)
                         : ownLimit,
                 Boolean.TRUE.equals(value(QueueSetting.SINGLE_ACTIVE_CONSUMER)),
-                // A policy's timeout has no maximum, and a deadline must not overflow.
-                timeout.orElse(0) > SettingValues.MAX_MILLIS ? OptionalLong.of(SettingValues.MAX_MILLIS) : timeout,
+                timeout,
                 elastic,
                 retries(exchange != null, ownLimit),
                 word(QueueSetting.ON_REJECT, OnReject.class),
                 new DeduplicationSettings(
                         number(QueueSetting.DEDUPLICATION_WINDOW).orElse(0), new IdSource(idHeader)),
-                limits(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED));
+                limits(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED),
+                // An elastic queue's timeout is its cure for a hang, so it says nothing about normal waits.
+                number(QueueSetting.EXPECTED_WAIT).orElse(elastic == null ? timeout.orElse(0) : 0));
     }
 
     private ElasticSettings elastic(

@@ -100,8 +100,8 @@ public final class QueueChanges {
                         TextValues.converted(given, typed));
 
         requireSameKind(after);
-        command.values().toMap().keySet().stream().sorted().forEach(name -> requireChangeable(name, after));
-        command.removed().forEach(name -> requireChangeable(name, after));
+        command.values().toMap().keySet().stream().sorted().forEach(name -> requireChangeable(name, after, cluster));
+        command.removed().forEach(name -> requireChangeable(name, after, cluster));
         ArgumentChecks.requireValid(after, cluster);
         if (QueueArguments.isQuorum(typed)) {
             GroupSize.requireValid(after, cluster);
@@ -141,12 +141,14 @@ public final class QueueChanges {
         }
     }
 
-    private void requireChangeable(String name, Change.QueueDeclared after) {
-        QueueSetting setting = QueueSetting.ofArgument(name);
+    private void requireChangeable(String name, Change.QueueDeclared after, ClusterRecord cluster) {
+        QueueSetting setting = QueueSetting.knownTo(cluster, name);
         boolean isSet = after.arguments().has(name);
         if (queue.arguments().has(name)
                 && (isSet ? Inequivalence.same(after.arguments(), queue.arguments(), name) : setting == null)) {
             return; // It stays as it is, or is removed and had no effect.
+        } else if (setting == null && QueueSetting.ofArgument(name) != null) {
+            throw ClusterRecord.unsupported(name);
         } else if (setting == null) {
             throw refusal(name + " is not a setting of queues: " + IgnoredSettings.whyUnknown(name));
         }

@@ -198,6 +198,13 @@ public enum QueueSetting {
             uncompared(limits(0, MAX_MILLIS, "consumer timeout")).policy(LOWER_UNLESS_ZERO),
             "How many milliseconds a delivery may stay unacknowledged; 0 means no limit. The default is the server's 'consumer_timeout'."),
 
+    // What is normal. The policy wins, so that an operator can correct the time that an application has declared.
+    EXPECTED_WAIT(
+            "expected-wait",
+            option(optionIntegers(0, MAX_MILLIS)).since(10).policy(POLICY),
+            "How many milliseconds a message may normally wait or stay unacknowledged. Within this time, a wait is at most information in the list of problems, and raises no alert."
+                    + " It changes no delivery. On a classic or quorum queue that is not elastic, the default is the queue's own x-consumer-timeout. With 0, the broker's usual times apply."),
+
     // Dead letters.
     DEAD_LETTER_EXCHANGE(
             "dead-letter-exchange",
@@ -333,6 +340,12 @@ public enum QueueSetting {
 
     public static @Nullable QueueSetting ofArgument(String name) {
         return BY_ARGUMENT.get(name);
+    }
+
+    /** As {@link #ofArgument}, but null while a member lacks the setting, because all members must decide alike. */
+    static @Nullable QueueSetting knownTo(ClusterRecord cluster, String argument) {
+        QueueSetting setting = ofArgument(argument);
+        return setting != null && cluster.allKnow(setting.rule.version()) ? setting : null;
     }
 
     public static @Nullable QueueSetting ofPolicyKey(String key) {

@@ -51,7 +51,7 @@ public final class Redeclarations {
     /** Whether a change of the queue could make it accept these arguments. */
     private static boolean canChangeTo(FieldTable arguments, QueueRecord queue, ClusterRecord cluster) {
         Map<String, @Nullable Object> values = new TreeMap<>(arguments.toMap());
-        values.keySet().removeIf(name -> QueueSetting.ofArgument(name) == null);
+        values.keySet().removeIf(name -> QueueSetting.knownTo(cluster, name) == null);
         List<String> removed = Stream.concat(REQUIRED.stream(), OF_ELASTIC.stream())
                 .filter(name -> queue.arguments().has(name) && !arguments.has(name))
                 .toList();

@@ -233,6 +233,9 @@ class EffectsTest {
         effects.put(
                 "x-delivery-rate", limit("5/s", settings -> settings.limits().rate(), new Rate(5, 1_000)));
         effects.put("x-max-unacked", limit(5, settings -> settings.limits().maxUnacked(), 5));
+        effects.put(
+                "x-expected-wait",
+                new Effect(5, Map.of(), QueueSettings::expectedWaitMillis, 5L, "broker.queue.RingQueueMeterTest#*"));
         effects.put("x-tenant-header", tenants("account", ELASTIC, TenantSettings::header, "account"));
         effects.put("x-tenant-word", tenants(2, ELASTIC, TenantSettings::word, 2));
         effects.put(

@@ -33,6 +33,7 @@ final class Rules {
     private OnReject onReject = OnReject.DEAD_LETTER;
     private DeduplicationSettings deduplication = DeduplicationSettings.NONE;
     DeliveryLimits limits = DeliveryLimits.NONE;
+    private long expectedWaitMillis;
 
     static Rules plain() {
         return new Rules();
@@ -146,6 +147,11 @@ final class Rules {
         return this;
     }
 
+    Rules expectingWait(long millis) {
+        expectedWaitMillis = millis;
+        return this;
+    }
+
     QueueSettings settings() {
         return new QueueSettings(
                 quorum,
@@ -167,6 +173,7 @@ final class Rules {
                 retry,
                 onReject,
                 deduplication,
-                limits);
+                limits,
+                expectedWaitMillis);
     }
 }

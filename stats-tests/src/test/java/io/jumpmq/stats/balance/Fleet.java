@@ -154,7 +154,8 @@ final class Fleet {
                 RetrySettings.NONE,
                 QueueSettings.OnReject.DEAD_LETTER,
                 DeduplicationSettings.NONE,
-                DeliveryLimits.NONE);
+                DeliveryLimits.NONE,
+                0);
     }
 
     private static Message[] oneMessageForEachBucket() {

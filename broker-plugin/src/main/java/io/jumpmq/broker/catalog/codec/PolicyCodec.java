@@ -21,32 +21,46 @@ final class PolicyCodec {
     /** The catalog versions of release 0.3.0, which reads the first copy, and of 0.4.0, which reads up to two. */
     private static final List<Integer> OLDER_VERSIONS = List.of(6, 7);
 
+    /** The catalog version of release 1.0.0. That release and 0.6.0 read copies until they meet the flag {@code false}. */
+    private static final int FLAGGED_VERSION = 9;
+
     /** A policy must have a key, and must still displace those of lower priority. This key has no effect. */
     private static final Map<String, Object> NO_EFFECT = Map.of("queue-mode", "default");
 
     private PolicyCodec() {}
 
     private static void write(ByteBuf out, Policy policy) {
-        OLDER_VERSIONS.forEach(version -> writeOlder(out, policy, version));
+        OLDER_VERSIONS.forEach(version -> writeOlder(out, policy, knownTo(version, policy), true));
+        Map<String, Object> known = knownTo(FLAGGED_VERSION, policy);
+        if (known.size() < policy.definition().size()) {
+            writeOlder(out, policy, known, false);
+        }
         StoredPolicy.CODEC.write(out, policy);
     }
 
-    /** Writes a copy for a catalog version, unless the policy as declared serves as that. */
-    private static void writeOlder(ByteBuf out, Policy policy, int version) {
-        Map<String, Object> older = new HashMap<>(policy.definition());
+    private static Map<String, Object> knownTo(int version, Policy policy) {
+        Map<String, Object> known = new HashMap<>(policy.definition());
         QueueSetting.with(SettingRule.Repeat.IF_GIVEN)
                 .filter(option -> option.rule().version() > version)
-                .forEach(option -> older.remove(option.key()));
+                .forEach(option -> known.remove(option.key()));
+        return known;
+    }
+
+    /** Writes a copy with these values and a flag, unless the policy as declared serves as that copy. */
+    private static void writeOlder(ByteBuf out, Policy policy, Map<String, Object> older, boolean flag) {
         if (!older.equals(policy.declared())) {
             StoredPolicy.CODEC.write(out, policy.with(older.isEmpty() ? NO_EFFECT : older));
-            out.writeBoolean(true);
+            out.writeBoolean(flag);
         }
     }
 
+    /** The copy after the flag {@code false} is the last that this release reads. */
     private static Policy read(ByteBuf in) {
         Policy copy = StoredPolicy.CODEC.read(in);
-        while (in.isReadable() && in.readBoolean()) {
-            copy = StoredPolicy.CODEC.read(in);
+        boolean goesOn = true;
+        while (goesOn && in.isReadable()) {
+            goesOn = in.readBoolean();
+            copy = in.isReadable() ? StoredPolicy.CODEC.read(in) : copy;
         }
         return copy;
     }

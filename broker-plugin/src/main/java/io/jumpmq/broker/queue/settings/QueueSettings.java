@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param elastic null unless the queue is elastic
  * @param onReject what the argument or the policy asks for; {@link #retriesRejects} says what applies
  * @param limits the limits on the deliveries to all consumers together
+ * @param expectedWaitMillis how long a message may normally wait or stay unacknowledged; 0 if the user has not said so.
+ *     It affects only what the queue reports
  */
 public record QueueSettings(
         boolean quorum,
@@ -49,7 +51,8 @@ public record QueueSettings(
         RetrySettings retry,
         OnReject onReject,
         DeduplicationSettings deduplication,
-        DeliveryLimits limits) {
+        DeliveryLimits limits,
+        long expectedWaitMillis) {
 
     /** A queue that is not elastic. */
     public QueueSettings(
@@ -88,7 +91,8 @@ public record QueueSettings(
                 RetrySettings.NONE,
                 OnReject.DEAD_LETTER,
                 DeduplicationSettings.NONE,
-                DeliveryLimits.NONE);
+                DeliveryLimits.NONE,
+                0);
     }
 
     /** What is dropped or refused when a queue is full. */

@@ -28,4 +28,23 @@ class PolicyCodecTest {
         Change.PolicySet decoded = (Change.PolicySet) ChangeCodec.decode(ByteBuffer.wrap(encoded));
         assertThat(decoded.policy().definition()).containsOnlyKeys(definition.keySet());
     }
+
+    @Test
+    void aRouterOfRelease100StopsBeforeTheExpectedWait() {
+        Map<String, Object> definition = Map.of("on-reject", "retry", "expected-wait", 60_000);
+        Policy policy = Policy.of("p", "", Policy.Target.QUEUES, 0, definition, false);
+        byte[] encoded = ChangeCodec.encode(new Change.PolicySet("/", policy));
+
+        ByteBuf older = Unpooled.wrappedBuffer(encoded);
+        older.readByte(); // The change's tag.
+        FieldCodecs.TEXT.read(older);
+        Policy copy;
+        do {
+            copy = StoredPolicy.CODEC.read(older);
+            assertThat(copy.definition()).doesNotContainKey("expected-wait");
+        } while (older.readBoolean());
+        assertThat(copy.definition()).containsOnlyKeys("on-reject");
+        Change.PolicySet decoded = (Change.PolicySet) ChangeCodec.decode(ByteBuffer.wrap(encoded));
+        assertThat(decoded.policy().definition()).containsOnlyKeys(definition.keySet());
+    }
 }
