@@ -58,6 +58,7 @@ final class StoreMigration {
             changes.add("The move of queue " + name + " is finished when both of its nodes run.");
         }
         if (queue.settings().quorum()
+                && queue.replicas() == null
                 && self != null
                 && queue.leaderNode().node().equals(self.node())) {
             changes.add(String.format(

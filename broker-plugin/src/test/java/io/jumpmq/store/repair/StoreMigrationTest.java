@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
+import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.StoreDisks;
@@ -96,6 +97,8 @@ class StoreMigrationTest {
                 new Change.QueuePlaced("/", "moving", new QueueSite(OTHER, 5), move),
                 quorumQueue("own", 2, SELF),
                 quorumQueue("foreign", 3, OTHER),
+                quorumQueue("replicated", 6, SELF),
+                StoppedNode.replicas("replicated", SELF, List.of(SELF), List.of(), new Replica(SELF.node(), 6, 1)),
                 queue("classic", 4, SELF)));
 
         assertThat(node.inspection().migrate(true).stream().skip(3))
