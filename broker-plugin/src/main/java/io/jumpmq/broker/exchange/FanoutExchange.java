@@ -25,6 +25,10 @@ public final class FanoutExchange implements ExchangeType {
         return new FanoutRouter();
     }
 
+    public static boolean isFanout(Router router) {
+        return router instanceof FanoutRouter;
+    }
+
     /** Visits the destinations of a fanout exchange's router, and none for another type. Any thread may call it. */
     public static void forEachDestination(Router router, Consumer<Destination> visitor) {
         if (router instanceof FanoutRouter fanout) {

@@ -2,20 +2,17 @@ package io.jumpmq.management.node;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.RingWait;
+import io.jumpmq.broker.catalog.RingTopology;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A queue that this node leads, and that has a {@link Membership} in a ring. Any thread may read these values; they may
@@ -31,6 +28,7 @@ public record RingQueue(
         QueueFigures figures,
         long unusedMillis,
         boolean hasUnusedBacklogSinceStart) {
+    /** The {@linkplain RingTopology.Role roles} in which a queue needs a consumer. Nodes exchange these names. */
     public enum Membership {
         BOUND,
         RETIRED,
@@ -45,35 +43,24 @@ public record RingQueue(
     public static List<RingQueue> all(Node node, Collection<VirtualHost> vhosts) {
         List<RingQueue> all = new ArrayList<>();
         for (VirtualHost vhost : vhosts) {
-            Map<String, List<RingWait>> waits = vhost.ringWaits().all().stream()
-                    .filter(RingWait::isAwaited)
-                    .collect(Collectors.groupingBy(RingWait::exchange));
-            for (ExchangeRecord ring : vhost.exchanges()) {
-                if (ring.router() instanceof ConsistentHashRouter router) {
-                    memberships(vhost, ring, router, waits.getOrDefault(ring.name(), List.of()))
-                            .forEach((queue, membership) -> addIfLed(all, node, ring, queue, membership));
-                }
+            RingTopology topology = new RingTopology(vhost);
+            for (ExchangeRecord ring : topology.rings()) {
+                topology.directQueues(ring)
+                        .forEach((queue, role) ->
+                                membership(role).ifPresent(membership -> addIfLed(all, node, ring, queue, membership)));
             }
         }
         return all;
     }
 
-    private static Map<QueueRecord, Membership> memberships(
-            VirtualHost vhost, ExchangeRecord ring, ConsistentHashRouter router, List<RingWait> waits) {
-        Map<QueueRecord, Membership> memberships = new LinkedHashMap<>();
-        router.state().weights().keySet().forEach(member -> {
-            if (member.destination() instanceof QueueRecord queue) {
-                memberships.put(queue, Membership.BOUND);
-            }
-        });
-        vhost.retirements().finishedOf(ring.name()).stream()
-                .flatMap(retired -> Stream.ofNullable(vhost.queue(retired.queue())))
-                .forEach(queue -> memberships.putIfAbsent(queue, Membership.RETIRED));
-        waits.stream()
-                .flatMap(wait -> Stream.ofNullable(vhost.ringWaits().queue(wait.queueId())))
-                .filter(queue -> vhost.retirements().of(queue) == null)
-                .forEach(queue -> memberships.putIfAbsent(queue, Membership.UNBOUND));
-        return memberships;
+    /** A retiring queue needs no consumer, and the ring cannot hand the keys of a queue behind an exchange to another. */
+    private static Optional<Membership> membership(RingTopology.Role role) {
+        return switch (role) {
+            case BOUND -> Optional.of(Membership.BOUND);
+            case RETIRED -> Optional.of(Membership.RETIRED);
+            case UNBOUND -> Optional.of(Membership.UNBOUND);
+            case RETIRING, BEHIND_FANOUT, BEHIND_EXCHANGE -> Optional.empty();
+        };
     }
 
     /** The queues among {@link #all} that pass a test. */

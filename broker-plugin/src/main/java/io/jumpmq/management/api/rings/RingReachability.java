@@ -1,28 +1,18 @@
 package io.jumpmq.management.api.rings;
 
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toSet;
 
-import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,14 +29,17 @@ public final class RingReachability {
     private final Node node;
     private final ReplicaHealth health;
 
-    /** The bindings by virtual host and source exchange, loaded on demand. */
-    private final Map<String, Map<String, List<Change.BindingAdded>>> bindings = new HashMap<>();
-
+    private final RingQueues queues;
     private final Map<ExchangeRecord, String> exchanges = new HashMap<>();
     private @Nullable Boolean anyQueueDown;
 
     public RingReachability(Node node) {
+        this(node, new RingQueues(node));
+    }
+
+    RingReachability(Node node, RingQueues queues) {
         this.node = node;
+        this.queues = queues;
         this.health = new ReplicaHealth(node);
     }
 
@@ -103,66 +96,10 @@ public final class RingReachability {
     }
 
     private String stateBehind(ExchangeRecord exchange) {
-        VirtualHost vhost = node.broker().catalog().vhost(exchange.vhost());
-        Set<String> states = vhost == null
-                ? Set.of()
-                : queuesBehind(vhost, List.of(exchange.name())).stream()
-                        .map(this::state)
-                        .collect(toSet());
+        Set<String> states = queues.behind(exchange).stream().map(this::state).collect(toSet());
         if (!states.contains(DOWN)) {
             return RUNNING;
         }
         return states.contains(RUNNING) ? DEGRADED : DOWN;
-    }
-
-    /** The sorted names of the queues behind a ring's destination exchanges. */
-    List<String> indirectQueues(VirtualHost vhost, RingState<RingMember> ring) {
-        List<String> sources = ring.weights().keySet().stream()
-                .map(RingMember::destination)
-                .filter(destination -> !destination.isQueue())
-                .map(Destination::name)
-                .toList();
-        return sources.isEmpty()
-                ? List.of()
-                : queuesBehind(vhost, sources).stream()
-                        .map(QueueRecord::name)
-                        .sorted()
-                        .toList();
-    }
-
-    /**
-     * The queues that exchanges can route to, directly or through other exchanges, alternate ones included. A ring also
-     * routes to its retiring queues.
-     */
-    private Set<QueueRecord> queuesBehind(VirtualHost vhost, List<String> sources) {
-        Map<String, List<Change.BindingAdded>> bySource = bindings.computeIfAbsent(
-                vhost.name(),
-                unused -> Call.await(node.broker().commands().look(catalog -> catalog.bindings(vhost))).stream()
-                        .collect(groupingBy(Change.BindingAdded::source)));
-        Set<QueueRecord> queues = new HashSet<>();
-        Set<String> visited = new HashSet<>(sources);
-        Deque<String> pending = new ArrayDeque<>(visited);
-        while (!pending.isEmpty()) {
-            String source = pending.remove();
-            ExchangeRecord passed = vhost.exchange(source);
-            String alternate = passed == null ? null : passed.alternate();
-            if (alternate != null && visited.add(alternate)) {
-                pending.add(alternate);
-            }
-            vhost.retirements().of(source).stream()
-                    .flatMap(retirement -> Stream.ofNullable(vhost.queue(retirement.queue())))
-                    .forEach(queues::add);
-            for (Change.BindingAdded binding : bySource.getOrDefault(source, List.of())) {
-                if (binding.kind() == DestinationKind.QUEUE) {
-                    QueueRecord queue = vhost.queue(binding.destination());
-                    if (queue != null) {
-                        queues.add(queue);
-                    }
-                } else if (visited.add(binding.destination())) {
-                    pending.add(binding.destination());
-                }
-            }
-        }
-        return queues;
     }
 }

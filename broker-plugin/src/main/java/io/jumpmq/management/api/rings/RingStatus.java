@@ -83,7 +83,7 @@ final class RingStatus {
         map.put(
                 "abandoned",
                 new UnservedQueues(unserved.apply(call.withoutQuery().withoutBody())).abandoned(exchange));
-        map.put("indirect_queues", new RingReachability(node).indirectQueues(call.visibleVhost(), state));
+        map.put("indirect_queues", new RingQueues(node).indirectNames(exchange));
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
         map.put(
                 "warnings",

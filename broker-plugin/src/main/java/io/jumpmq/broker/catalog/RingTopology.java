@@ -1,0 +1,177 @@
+package io.jumpmq.broker.catalog;
+
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.FanoutExchange;
+import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.plugin.Destination;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Answers which queues belong to each ring of a virtual host. Every rule and report about a ring's queues starts here, and
+ * selects by the queue's {@link Role} if it applies only to some. An instance serves one request or one review, on any thread.
+ */
+public final class RingTopology {
+    /** Why a queue belongs to a ring. If several reasons hold, the first one counts. */
+    public enum Role {
+        BOUND,
+        /** It has left the ring, but its keys still pass through it. */
+        RETIRING,
+        RETIRED,
+        /** It has left an ordered ring, which still waits for its older messages. */
+        UNBOUND,
+        /** It gets every message of a destination, through fanout exchanges. */
+        BEHIND_FANOUT,
+        /** It may get some messages of a destination, through other exchanges or as their alternate. */
+        BEHIND_EXCHANGE;
+
+        /** Whether the ring may still route new messages to such a queue. */
+        public boolean getsMessages() {
+            return this != RETIRED && this != UNBOUND;
+        }
+    }
+
+    private final VirtualHost vhost;
+    private final Map<String, List<RingWait>> awaited;
+
+    public RingTopology(VirtualHost vhost) {
+        this.vhost = vhost;
+        this.awaited = vhost.ringWaits().all().stream()
+                .filter(RingWait::isAwaited)
+                .collect(Collectors.groupingBy(RingWait::exchange));
+    }
+
+    /** The rings, in the order of their names. */
+    public List<ExchangeRecord> rings() {
+        return vhost.exchanges().stream()
+                .filter(ExchangeRecord::hasRing)
+                .sorted(Comparator.comparing(ExchangeRecord::name))
+                .toList();
+    }
+
+    /** The queues that are or were destinations of the ring itself. */
+    public Map<QueueRecord, Role> directQueues(ExchangeRecord ring) {
+        Map<QueueRecord, Role> queues = new LinkedHashMap<>();
+        destinations(ring, QueueRecord.class).forEach(queue -> queues.put(queue, Role.BOUND));
+        for (Retirement retirement : vhost.retirements().allOf(ring.name())) {
+            QueueRecord queue = vhost.queue(retirement.queue());
+            if (queue != null) {
+                queues.putIfAbsent(queue, retirement.isFinished() ? Role.RETIRED : Role.RETIRING);
+            }
+        }
+        for (RingWait wait : awaited.getOrDefault(ring.name(), List.of())) {
+            QueueRecord queue = vhost.ringWaits().queue(wait.queueId());
+            if (queue != null) {
+                queues.putIfAbsent(queue, vhost.retirements().of(queue) == null ? Role.UNBOUND : Role.RETIRING);
+            }
+        }
+        return queues;
+    }
+
+    /**
+     * All queues of a ring.
+     *
+     * @param bindings see {@link #queuesBehind}
+     */
+    public Map<QueueRecord, Role> queues(ExchangeRecord ring, Function<ExchangeRecord, List<Destination>> bindings) {
+        Map<QueueRecord, Role> queues = directQueues(ring);
+        List<ExchangeRecord> exchanges = exchanges(ring);
+        queuesBehindFanouts(exchanges).forEach(queue -> queues.putIfAbsent(queue, Role.BEHIND_FANOUT));
+        queuesBehind(exchanges, bindings).forEach(queue -> queues.putIfAbsent(queue, Role.BEHIND_EXCHANGE));
+        return queues;
+    }
+
+    /**
+     * The ring of each queue that has another role than {@link Role#BEHIND_EXCHANGE}. Of several rings, it is the first by
+     * name. A fanout exchange is read only once, however many rings share it.
+     */
+    public Map<QueueRecord, ExchangeRecord> firstRings() {
+        Map<QueueRecord, ExchangeRecord> rings = new HashMap<>();
+        Set<ExchangeRecord> passed = new HashSet<>();
+        for (ExchangeRecord ring : rings()) {
+            directQueues(ring).keySet().forEach(queue -> rings.putIfAbsent(queue, ring));
+            walk(exchanges(ring), passed, RingTopology::ofFanout).forEach(queue -> rings.putIfAbsent(queue, ring));
+        }
+        return rings;
+    }
+
+    /** The destinations of a ring that are exchanges. */
+    public static List<ExchangeRecord> exchanges(ExchangeRecord ring) {
+        return destinations(ring, ExchangeRecord.class).toList();
+    }
+
+    /** The queues that get every message of one of these exchanges, because only fanout exchanges lie between them. */
+    public static Set<QueueRecord> queuesBehindFanouts(Collection<ExchangeRecord> exchanges) {
+        return walk(exchanges, new HashSet<>(), RingTopology::ofFanout);
+    }
+
+    /**
+     * The queues that these exchanges can route to, directly or through other exchanges, alternate ones included.
+     *
+     * @param bindings gives an exchange's bound destinations, which only the catalog's loop may read. Fanout exchanges and
+     *     rings do not need it
+     */
+    public Set<QueueRecord> queuesBehind(
+            Collection<ExchangeRecord> exchanges, Function<ExchangeRecord, List<Destination>> bindings) {
+        return walk(exchanges, new HashSet<>(), exchange -> next(exchange, bindings));
+    }
+
+    private List<Destination> next(ExchangeRecord exchange, Function<ExchangeRecord, List<Destination>> bindings) {
+        List<Destination> next = new ArrayList<>();
+        if (exchange.hasRing()) {
+            next.addAll(exchanges(exchange));
+            directQueues(exchange).entrySet().stream()
+                    .filter(queue -> queue.getValue().getsMessages())
+                    .forEach(queue -> next.add(queue.getKey()));
+        } else {
+            next.addAll(FanoutExchange.isFanout(exchange.router()) ? ofFanout(exchange) : bindings.apply(exchange));
+        }
+        Optional.ofNullable(exchange.alternate()).map(vhost::exchange).ifPresent(next::add);
+        return next;
+    }
+
+    private static List<Destination> ofFanout(ExchangeRecord exchange) {
+        List<Destination> destinations = new ArrayList<>();
+        FanoutExchange.forEachDestination(exchange.router(), destinations::add);
+        return destinations;
+    }
+
+    private static Set<QueueRecord> walk(
+            Collection<ExchangeRecord> from,
+            Set<ExchangeRecord> passed,
+            Function<ExchangeRecord, List<Destination>> next) {
+        Set<QueueRecord> queues = new LinkedHashSet<>();
+        Deque<Destination> pending = new ArrayDeque<>(from);
+        while (!pending.isEmpty()) {
+            Destination destination = pending.remove();
+            if (destination instanceof QueueRecord queue) {
+                queues.add(queue);
+            } else if (destination instanceof ExchangeRecord exchange && passed.add(exchange)) {
+                pending.addAll(next.apply(exchange));
+            }
+        }
+        return queues;
+    }
+
+    private static <D extends Destination> Stream<D> destinations(ExchangeRecord ring, Class<D> type) {
+        return ((ConsistentHashRouter) ring.router())
+                .state().weights().keySet().stream()
+                        .map(RingMember::destination)
+                        .filter(type::isInstance)
+                        .map(type::cast);
+    }
+}
