@@ -15,8 +15,11 @@ final class DestinationCounts {
         counts.merge(destination, 1, Integer::sum);
     }
 
-    void remove(Destination destination) {
+    /** Returns whether the destination had a binding. */
+    boolean remove(Destination destination) {
+        boolean isBound = counts.containsKey(destination);
         counts.computeIfPresent(destination, (unused, count) -> count == 1 ? null : count - 1);
+        return isBound;
     }
 
     boolean isEmpty() {

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,10 +43,18 @@ public final class TopicExchange implements ExchangeType {
         /** A trie by words. */
         private static final class Node {
             final Map<KeyBytes, Node> children = new ConcurrentHashMap<>(2);
-            final DestinationCounts destinations = new DestinationCounts();
 
-            boolean isEmpty() {
-                return children.isEmpty() && destinations.isEmpty();
+            /** How many further words the patterns that reach this node can match. */
+            final PatternLengths rest = new PatternLengths();
+
+            /** Null until a pattern ends here. */
+            volatile @Nullable DestinationCounts destinations;
+
+            void addDestinationsTo(Consumer<Destination> found) {
+                DestinationCounts ending = destinations;
+                if (ending != null) {
+                    ending.addTo(found);
+                }
             }
         }
 
@@ -53,30 +62,60 @@ public final class TopicExchange implements ExchangeType {
 
         @Override
         public void bind(Binding binding) {
+            List<KeyBytes> words = words(KeyBytes.of(binding.key()).bytes());
+            int[] shapes = shapesOfRests(words);
             Node node = root;
-            for (KeyBytes word : words(KeyBytes.of(binding.key()).bytes())) {
-                node = node.children.computeIfAbsent(word, unused -> new Node());
+            node.rest.add(shapes[0]);
+            for (int depth = 0; depth < words.size(); depth++) {
+                node = node.children.computeIfAbsent(words.get(depth), unused -> new Node());
+                node.rest.add(shapes[depth + 1]);
             }
-            node.destinations.add(binding.destination());
+            DestinationCounts ending = Objects.requireNonNullElseGet(node.destinations, DestinationCounts::new);
+            ending.add(binding.destination());
+            node.destinations = ending;
         }
 
         @Override
         public void unbind(Binding binding) {
-            remove(root, words(KeyBytes.of(binding.key()).bytes()), 0, binding.destination());
+            List<KeyBytes> words = words(KeyBytes.of(binding.key()).bytes());
+            remove(root, words, shapesOfRests(words), 0, binding.destination());
         }
 
-        private static void remove(Node node, List<KeyBytes> words, int depth, Destination destination) {
+        /** Returns whether the destination was bound with this pattern. */
+        private static boolean remove(
+                Node node, List<KeyBytes> words, int[] shapes, int depth, Destination destination) {
             if (depth == words.size()) {
-                node.destinations.remove(destination);
-                return;
-            }
-            Node child = node.children.get(words.get(depth));
-            if (child != null) {
-                remove(child, words, depth + 1, destination);
-                if (child.isEmpty()) {
+                DestinationCounts ending = node.destinations;
+                if (ending == null || !ending.remove(destination)) {
+                    return false;
+                }
+            } else {
+                Node child = node.children.get(words.get(depth));
+                if (child == null || !remove(child, words, shapes, depth + 1, destination)) {
+                    return false;
+                } else if (child.rest.isEmpty()) {
                     node.children.remove(words.get(depth));
                 }
             }
+            node.rest.remove(shapes[depth]);
+            return true;
+        }
+
+        /** For each depth, the {@linkplain PatternLengths#shape shape} of the pattern's words from there on. */
+        private static int[] shapesOfRests(List<KeyBytes> pattern) {
+            int[] shapes = new int[pattern.size() + 1];
+            int words = 0;
+            boolean isOpen = false;
+            shapes[pattern.size()] = PatternLengths.shape(words, isOpen);
+            for (int depth = pattern.size() - 1; depth >= 0; depth--) {
+                if (pattern.get(depth).equals(ANY_WORDS)) {
+                    isOpen = true;
+                } else {
+                    words++;
+                }
+                shapes[depth] = PatternLengths.shape(words, isOpen);
+            }
+            return shapes;
         }
 
         @Override
@@ -92,7 +131,8 @@ public final class TopicExchange implements ExchangeType {
         }
 
         /**
-         * Visits each node at most once for each depth, so a match costs at most words times nodes.
+         * Visits each node at most once for each depth, so a match costs at most words times nodes. It skips a
+         * node whose patterns are all too short or too long for the remaining words.
          *
          * @param tried for each {@code #} that follows another, the lowest depth from which the rest of the key has been
          *     tried. Null before the first {@code #}, where only one depth can reach a node
@@ -103,7 +143,7 @@ public final class TopicExchange implements ExchangeType {
                 int depth,
                 @Nullable Map<Node, Integer> tried,
                 Consumer<Destination> found) {
-            if (node == null) {
+            if (node == null || !node.rest.allow(words.size() - depth)) {
                 return;
             }
             RouteBuffer.charge(found, 1);
@@ -112,7 +152,7 @@ public final class TopicExchange implements ExchangeType {
                 matchAny(any, words, depth, tried, found);
             }
             if (depth == words.size()) {
-                node.destinations.addTo(found);
+                node.addDestinationsTo(found);
                 return;
             }
             match(node.children.get(ONE_WORD), words, depth + 1, tried, found);
@@ -136,12 +176,14 @@ public final class TopicExchange implements ExchangeType {
             }
             if (any.children.isEmpty()) {
                 if (end == beyondKey) {
-                    any.destinations.addTo(found); // The pattern ends here, so the # matches all remaining words.
+                    any.addDestinationsTo(found); // The pattern ends here, so the # matches all remaining words.
                 }
                 return;
             }
             Map<Node, Integer> triedBelow = tried == null ? new HashMap<>() : tried;
-            for (int rest = depth; rest < end; rest++) {
+            int first = Math.max(depth, words.size() - any.rest.most());
+            int last = Math.min(end - 1, words.size() - any.rest.fewest());
+            for (int rest = first; rest <= last; rest++) {
                 match(any, words, rest, triedBelow, found);
             }
         }

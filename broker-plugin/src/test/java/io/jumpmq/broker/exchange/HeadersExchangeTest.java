@@ -1,6 +1,7 @@
 package io.jumpmq.broker.exchange;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Collections.singletonMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +13,7 @@ import io.jumpmq.plugin.Router;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import io.jumpmq.value.PlainValues;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,6 +24,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -88,7 +94,7 @@ class HeadersExchangeTest {
                     .mapToObj(VALUES::get)
                     .distinct()
                     .toList();
-            Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+            Router router = newRouter();
             List<Bound> bindings = new ArrayList<>();
             List<Queue> queues = List.of(new Queue(0), new Queue(1), new Queue(2));
             for (int step = 0; step < 60; step++) {
@@ -107,6 +113,14 @@ class HeadersExchangeTest {
                         .as("seed %d, headers %s, %s", seed, headers, bindings)
                         .isEqualTo(expected);
                 found += expected.size();
+                if (step % 10 == 9) {
+                    Router replayed = newRouter();
+                    bindings.forEach(bound -> replayed.bind(bound.binding));
+                    Map<String, @Nullable Object> fields = headers == null ? null : fields(headers);
+                    assertThat(route(router, fields).steps())
+                            .as("steps as after a restart: seed %d, headers %s, %s", seed, headers, bindings)
+                            .isEqualTo(route(replayed, fields).steps());
+                }
             }
             bindings.forEach(bound -> router.unbind(bound.binding));
             assertThat(routed(router, Map.of())).isEmpty();
@@ -158,11 +172,20 @@ class HeadersExchangeTest {
         return given != null && (wanted.meaning.equals("void") || wanted.meaning.equals(given.meaning));
     }
 
-    private static Set<Destination> routed(Router router, @Nullable Map<String, Value> headers) {
-        FieldTable table = headers == null ? null : FieldTable.of(fields(headers));
+    private static Router newRouter() {
+        return new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+    }
+
+    private static RouteBuffer<Destination> route(Router router, @Nullable Map<String, ?> headers) {
+        FieldTable table = headers == null ? null : FieldTable.of(headers);
         MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.ofHeaders(table));
         RouteBuffer<Destination> out = new RouteBuffer<>();
         router.route(new Message("x", new byte[0], header, new byte[0]), new byte[0], out);
+        return out;
+    }
+
+    private static Set<Destination> routed(Router router, @Nullable Map<String, Value> headers) {
+        RouteBuffer<Destination> out = route(router, headers == null ? null : fields(headers));
         Set<Destination> found = new HashSet<>();
         for (int i = 0; i < out.size(); i++) {
             assertThat(found.add(out.get(i))).as("each once").isTrue();
@@ -173,7 +196,7 @@ class HeadersExchangeTest {
     @Test
     void equalValuesMatchWhateverTheirType() {
         for (Value wanted : VALUES) {
-            Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+            Router router = newRouter();
             router.bind(new BindingRecord(new Queue(0), "", FieldTable.of(fields(Map.of("h", wanted)))));
             for (Value given : VALUES) {
                 assertThat(routed(router, Map.of("h", given)))
@@ -183,9 +206,118 @@ class HeadersExchangeTest {
         }
     }
 
+    /** The index finds values by a hash, which must agree with the comparison also where that is not transitive. */
+    @Test
+    void theIndexFindsEveryValueThatThePlainComparisonAccepts() {
+        List<@Nullable Object> values = new ArrayList<>();
+        VALUES.forEach(value -> values.add(value.field));
+        values.addAll(List.of(0x1p63, 1.0, 1, Double.NaN, Float.NaN, 0.1f, 0.1, "\u00e9", "\u00e9".getBytes(UTF_8)));
+        values.addAll(List.of(new byte[] {-1}, List.of(), List.of(1, "a".getBytes(UTF_8)), List.of(List.of(1))));
+        values.addAll(List.of(List.of(List.of(1L)), FieldTable.EMPTY, FieldTable.of(Map.of("k", 1L))));
+        for (List<String> names : List.of(List.of("k", "l"), List.of("l", "k"))) {
+            Map<String, Object> table = new LinkedHashMap<>();
+            names.forEach(name -> table.put(name, name));
+            values.add(FieldTable.of(table));
+        }
+        for (Object wanted : values) {
+            BindingRecord binding = new BindingRecord(new Queue(0), "", FieldTable.of(singletonMap("h", wanted)));
+            HeaderCondition condition =
+                    new HeaderCondition("h", binding.arguments().get("h"));
+            Router router = newRouter();
+            router.bind(binding);
+            for (Object given : values) {
+                Map<String, @Nullable Object> headers = singletonMap("h", given);
+                boolean meets = new HeaderCondition.Given(PlainValues.of(FieldTable.of(headers))).meets(condition);
+                assertThat(route(router, headers).size())
+                        .as("%s wanted, %s given", wanted, given)
+                        .isEqualTo(meets ? 1 : 0);
+            }
+        }
+    }
+
+    @Test
+    void aHundredTimesTheBindingsCostAtMostThreeTimesTheSteps() {
+        for (String match : MATCHES) {
+            assertIndexed(match, i -> Map.of("id", i));
+            assertIndexed(match, i -> Map.of("id", "device-" + i, "serial", i));
+            assertIndexed(match, i -> singletonMap("flag-" + i, null));
+            if (match.endsWith("-with-x")) {
+                assertIndexed(match, i -> Map.of("x-id", i));
+            }
+            if (!match.startsWith("any")) {
+                assertIndexed(match, i -> Map.of("a-shared", "yes", "id", i));
+                assertIndexed(match, i -> Map.of("id", i, "shared", "yes"));
+                assertIndexed(match, i -> Map.of("row", i / 100, "column", i % 100));
+            }
+        }
+    }
+
+    /** The message has the headers of one binding, and matches no other. */
+    private static void assertIndexed(String match, IntFunction<Map<String, ?>> headersOfBinding) {
+        Map<String, ?> headers = headersOfBinding.apply(42);
+        RouteBuffer<Destination> ofFew = route(bound(100, match, headersOfBinding), headers);
+        RouteBuffer<Destination> ofMany = route(bound(10_000, match, headersOfBinding), headers);
+
+        assertThat(ofMany.size()).as("%s, %s", match, headers).isOne();
+        assertThat(ofMany.get(0)).isEqualTo(new Queue(42));
+        assertThat(ofMany.steps()).as("%s, %s", match, headers).isLessThanOrEqualTo(3 * ofFew.steps());
+    }
+
+    private static Router bound(int bindings, String match, IntFunction<Map<String, ?>> headersOfBinding) {
+        Router router = newRouter();
+        for (int i = 0; i < bindings; i++) {
+            Map<String, @Nullable Object> arguments = new LinkedHashMap<>(headersOfBinding.apply(i));
+            if (!match.isEmpty()) {
+                arguments.put("x-match", match);
+            }
+            router.bind(new BindingRecord(new Queue(i), "", FieldTable.of(arguments)));
+        }
+        return router;
+    }
+
+    @Test
+    void aBindingWithAsManyArgumentsAsFitIntoAFrameTakesLinearSteps() {
+        Map<String, Object> headers = new LinkedHashMap<>();
+        for (int i = 0; i < 15_000; i++) {
+            headers.put(Integer.toHexString(i), true);
+        }
+        BindingRecord binding = new BindingRecord(new Queue(0), "", FieldTable.of(headers));
+        Router router = newRouter();
+        router.bind(binding);
+
+        RouteBuffer<Destination> found = route(router, headers);
+        assertThat(found.size()).isOne();
+        assertThat(found.steps()).isLessThan(3L * headers.size());
+
+        router.unbind(binding);
+        assertThat(route(router, headers).steps()).isZero();
+    }
+
+    @Test
+    void aBindingIsFoundWhileAnotherThreadBindsAndUnbindsItsNeighbours() {
+        Router router = newRouter();
+        Map<String, Object> headers = Map.of("a", 1, "b", 1);
+        router.bind(new BindingRecord(new Queue(0), "", FieldTable.of(headers)));
+        List<BindingRecord> neighbours = Stream.of(headers, Map.of("a", 1), Map.of("a", 2), Map.of("a", 1, "b", 2))
+                .map(arguments -> new BindingRecord(new Queue(1), "", FieldTable.of(arguments)))
+                .toList();
+        CompletableFuture<Void> changes = CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 5_000; i++) {
+                neighbours.forEach(router::bind);
+                neighbours.forEach(router::unbind);
+            }
+        });
+
+        do {
+            RouteBuffer<Destination> found = route(router, headers);
+            assertThat(IntStream.range(0, found.size()).mapToObj(found::get)).contains(new Queue(0));
+        } while (!changes.isDone());
+        changes.join();
+    }
+
     @Test
     void anUnknownMatchModeIsRefused() {
-        Router router = new HeadersExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+        Router router = newRouter();
         for (String match : MATCHES) {
             router.validate(new BindingRecord(
                     new Queue(0), "", match.isEmpty() ? FieldTable.EMPTY : FieldTable.of(Map.of("x-match", match))));

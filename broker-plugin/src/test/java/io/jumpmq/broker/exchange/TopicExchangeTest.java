@@ -57,10 +57,15 @@ class TopicExchangeTest {
                 } else {
                     router.unbind(bindings.remove(random.nextInt(bindings.size())));
                 }
-                String key = words(random, 4);
+                String key = words(random, seed % 4 == 0 ? WORDS.size() : 4);
                 assertThat(routed(router, key))
                         .as("seed %d, key '%s', %s", seed, key, bindings)
                         .isEqualTo(expected(bindings, key));
+                Router replayed = new TopicExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+                bindings.forEach(replayed::bind);
+                assertThat(route(router, key).steps())
+                        .as("steps as after a restart: seed %d, key '%s', %s", seed, key, bindings)
+                        .isEqualTo(route(replayed, key).steps());
             }
             new ArrayList<>(bindings).forEach(router::unbind);
             assertThat(routed(router, "a.b")).isEmpty();
@@ -90,6 +95,30 @@ class TopicExchangeTest {
         }
     }
 
+    /** Each pattern is a {@code #} and a number, spelled in twelve words that all match the key's. */
+    @Test
+    void patternsOfAFixedLengthAfterAWildcardAreTriedOnlyAtTheEndOfTheKey() {
+        Router router = new TopicExchange().create(new Declaration("/", "x", FieldTable.EMPTY));
+        for (int i = 0; i < 2_000; i++) {
+            String words = Integer.toBinaryString(2_048 + i).replace("0", ".a").replace("1", ".*");
+            router.bind(new BindingRecord(new Queue(i), "#" + words, FieldTable.EMPTY));
+        }
+        BindingRecord open = new BindingRecord(new Queue(0), "#.*.a.a.#.z", FieldTable.EMPTY);
+        router.bind(open);
+        router.unbind(open);
+
+        RouteBuffer<Destination> ofShortKey = route(router, "a.".repeat(11) + "a");
+        RouteBuffer<Destination> ofLongKey = route(router, "a.".repeat(127) + "a");
+
+        assertThat(ofLongKey.size()).isEqualTo(2_000);
+        assertThat(ofLongKey.steps() - ofShortKey.steps())
+                .as("one step for each further word")
+                .isEqualTo(128 - 12);
+        assertThat(route(router, "a.".repeat(10) + "a").steps())
+                .as("a key that is too short for every pattern")
+                .isEqualTo(11);
+    }
+
     private static String words(SplittableRandom random, int kinds) {
         List<String> words = new ArrayList<>();
         int count = random.nextInt(7);
@@ -99,11 +128,16 @@ class TopicExchangeTest {
         return String.join(".", words);
     }
 
-    private static Set<Destination> routed(Router router, String key) {
+    private static RouteBuffer<Destination> route(Router router, String key) {
         RouteBuffer<Destination> out = new RouteBuffer<>();
         byte[] bytes = key.getBytes(UTF_8);
         router.route(
                 new Message("x", bytes, BasicFormat.INSTANCE.header(MessageProperties.NONE), new byte[0]), bytes, out);
+        return out;
+    }
+
+    private static Set<Destination> routed(Router router, String key) {
+        RouteBuffer<Destination> out = route(router, key);
         Set<Destination> found = new HashSet<>();
         for (int i = 0; i < out.size(); i++) {
             assertThat(found.add(out.get(i))).as("each once").isTrue();
