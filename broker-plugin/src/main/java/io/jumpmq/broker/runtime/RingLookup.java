@@ -8,8 +8,11 @@ import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.queue.port.FeedingRing;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class RingLookup {
     private final Function<String, @Nullable VirtualHost> vhosts;
     private final Map<String, Map<QueueRecord, FeedingRing>> byVhost = new HashMap<>();
+    private final Map<String, Map<QueueRecord, Set<QueueRecord>>> fanoutsByVhost = new HashMap<>();
 
     RingLookup(Function<String, @Nullable VirtualHost> vhosts) {
         this.vhosts = vhosts;
@@ -31,6 +35,27 @@ public final class RingLookup {
         return vhost == null
                 ? null
                 : byVhost.computeIfAbsent(vhost.name(), name -> read(vhost)).get(queue);
+    }
+
+    /** The other queues that get the same messages of a ring as this one, through fanout exchanges. */
+    public Stream<QueueRecord> queuesBeside(QueueRecord queue) {
+        return Stream.ofNullable(vhosts.apply(queue.vhost()))
+                .map(vhost -> fanoutsByVhost.computeIfAbsent(vhost.name(), name -> readFanouts(vhost)))
+                .flatMap(groups -> groups.getOrDefault(queue, Set.of()).stream())
+                .filter(other -> !other.equals(queue));
+    }
+
+    /** A queue that is behind several destinations gets the largest of their groups. */
+    private static Map<QueueRecord, Set<QueueRecord>> readFanouts(VirtualHost vhost) {
+        Map<QueueRecord, Set<QueueRecord>> groups = new HashMap<>();
+        new RingTopology(vhost)
+                .rings().stream()
+                        .flatMap(ring -> RingTopology.exchanges(ring).stream())
+                        .distinct()
+                        .map(exchange -> RingTopology.queuesBehindFanouts(List.of(exchange)))
+                        .forEach(group -> group.forEach(
+                                queue -> groups.merge(queue, group, (a, b) -> a.size() < b.size() ? b : a)));
+        return groups;
     }
 
     private static Map<QueueRecord, FeedingRing> read(VirtualHost vhost) {
