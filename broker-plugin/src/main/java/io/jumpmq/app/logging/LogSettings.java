@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.filter.ThresholdFilter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
@@ -114,6 +115,23 @@ public record LogSettings(Settings settings) {
             }
         }
         flush();
+    }
+
+    /** Logs an error only in the log file, if there is one. It is for a text that the process also prints by itself. */
+    public static void errorInFile(String message) {
+        Logger logger = (Logger) LoggerFactory.getLogger(LOGGER);
+        for (Appender<ILoggingEvent> appender : appenders()) {
+            if (writesToFile(appender)) {
+                appender.doAppend(new LoggingEvent(Logger.FQCN, logger, Level.ERROR, message, null, null));
+            }
+        }
+    }
+
+    private static boolean writesToFile(Appender<ILoggingEvent> appender) {
+        return appender instanceof FileAppender<ILoggingEvent>
+                || (appender instanceof OutputStreamAppender<ILoggingEvent> stream
+                        && stream.getOutputStream() instanceof QueuedOutput queued
+                        && queued.target() instanceof LogFile);
     }
 
     /** The log file; empty if there is none. */

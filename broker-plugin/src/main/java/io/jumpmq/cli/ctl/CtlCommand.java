@@ -90,6 +90,12 @@ public final class CtlCommand extends VerbCommand {
     @Option(names = "--pre-hashed-password", description = "Treat the given password as a hash from hash_password.")
     boolean preHashedPassword;
 
+    @Option(
+            names = "--skip-if-unchanged",
+            description =
+                    "For import_definitions: import nothing if the last import with this option had the same file.")
+    boolean skipIfUnchanged;
+
     public CtlCommand(Console console) {
         super(console, "ctl", Verbs.ALL.keySet());
     }

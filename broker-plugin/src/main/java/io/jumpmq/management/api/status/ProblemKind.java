@@ -63,7 +63,7 @@ public enum ProblemKind {
     NESTED_RINGS(Severity.WARNING),
     SHOVEL_STOPPED(Severity.CRITICAL),
     SHOVEL_WAITING(Severity.WARNING),
-    DEFINITION_DIFFERS(Severity.WARNING);
+    DEFINITION_DIFFERS(Severity.INFO, Severity.WARNING);
 
     /** The most serious first. */
     public enum Severity {
