@@ -416,20 +416,16 @@ public final class Catalog {
         } else if (change instanceof Change.QueueDeleted deleted) {
             return requireVhost(deleted.vhost()).requireQueue(deleted.name()).isRecoverable();
         } else if (change instanceof Change.BindingAdded added) {
-            VirtualHost vhost = requireVhost(added.vhost());
-            return isBindingDurable(vhost, added.source(), added.kind(), added.destination());
+            return survivesRestart(added.vhost(), added.kind(), added.destination());
         } else if (change instanceof Change.BindingRemoved removed) {
-            VirtualHost vhost = requireVhost(removed.vhost());
-            return isBindingDurable(vhost, removed.source(), removed.kind(), removed.destination());
+            return survivesRestart(removed.vhost(), removed.kind(), removed.destination());
         }
         return true;
     }
 
-    private static boolean isBindingDurable(
-            VirtualHost vhost, String source, DestinationKind kind, String destination) {
-        return vhost.requireExchange(source).durable()
-                && (kind == DestinationKind.QUEUE
-                        ? vhost.requireQueue(destination).isRecoverable()
-                        : vhost.requireExchange(destination).durable());
+    /** Every exchange does. A transient one needs no flush of its own, because that of its first such binding covers it. */
+    private boolean survivesRestart(String vhost, DestinationKind kind, String destination) {
+        return kind == DestinationKind.EXCHANGE
+                || requireVhost(vhost).requireQueue(destination).isRecoverable();
     }
 }

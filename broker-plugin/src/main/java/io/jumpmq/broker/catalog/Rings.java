@@ -247,6 +247,14 @@ public final class Rings {
         }
     }
 
+    /** A ring's state in the form that the command to restore a ring takes. */
+    public static Command.RingArray array(RingState<RingMember> state) {
+        List<Command.Weight> runs = new ArrayList<>();
+        state.forEachRun((member, length) -> runs.add(new Command.Weight(
+                DestinationKind.of(member.destination()), member.destination().name(), length)));
+        return new Command.RingArray(state.algorithm(), state.epoch(), runs);
+    }
+
     public static List<Change> restore(VirtualHost vhost, Command.RestoreRing restore) {
         RingState<RingMember> after = restored(vhost, restore.exchange(), restore.array());
         ExchangeRecord exchange = vhost.requireExchange(restore.exchange());

@@ -5,14 +5,19 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
+import io.jumpmq.broker.catalog.log.Authors;
+import io.jumpmq.broker.catalog.log.CatalogActor;
+import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.text.Suggestion;
+import io.jumpmq.value.AmqpException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 
 /** Imports exchanges and their bindings. {@link RingImport} adds what is particular to rings. */
 final class ExchangeImport {
@@ -54,6 +59,7 @@ final class ExchangeImport {
                 element.arguments(),
                 plan.node().broker().operator());
         plan.declare(exchange);
+        replaceLeftover(given);
         ExchangeRecord existing = plan.existingExchange(exchange);
         if (plan.isStartup() && existing != null) {
             if (!element.keepIfDifferent(exchange, DefinitionDifferences.of(given))) {
@@ -70,6 +76,22 @@ final class ExchangeImport {
         element.warn(IgnoredSettings.ofExchange(type, routingType, declare.arguments()));
         element.add(declare, exchange);
         element.warnAfterwards(now -> DefinitionDifferences.warning(declare, now));
+    }
+
+    /** The rest of the import is then compared with the exchange that the file wants, as if the restart had deleted the old one. */
+    private void replaceLeftover(Command.DeclareExchange given) {
+        CatalogActor commands = plan.node().broker().commands();
+        if (commands.declaresLeftover(given)) {
+            try {
+                commands.administer(List.of(given), plan.isStartup() ? Authors.STARTUP : "")
+                        .join();
+            } catch (CompletionException e) {
+                if (e.getCause() instanceof RefusedCommandException refused) {
+                    throw refused.reason();
+                }
+                throw e.getCause() instanceof AmqpException failure ? failure : e;
+            }
+        }
     }
 
     private static String alternativeTo(String type, List<String> known) {

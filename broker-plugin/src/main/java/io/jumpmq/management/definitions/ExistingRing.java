@@ -9,7 +9,6 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingHistory;
-import io.jumpmq.management.api.rings.RingDocuments;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -51,7 +50,7 @@ final class ExistingRing {
                 .forEach(one -> set.put(new ObjectName(ring.vhost(), one.kind(), one.destination()), one));
         ConsistentHashRouter router = Rings.require(vhost, ring.name());
         return new ExistingRing(
-                EditedRing.stateOf(ring.vhost(), RingDocuments.array(router.state())),
+                EditedRing.stateOf(ring.vhost(), Rings.array(router.state())),
                 set,
                 vhost.retirements().of(ring.name()).stream()
                         .map(one -> new ObjectName(ring.vhost(), DestinationKind.QUEUE, one.queue()))

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
@@ -76,13 +77,40 @@ class NodeLifecycleTest {
     }
 
     @Test
-    void aTransientExchangeOutlivesAForgottenNodeUntilTheOnlyNodeRestarts() {
+    void aTransientExchangeOutlivesAForgottenNodeAndTheOnlyNodesRestart() {
         formCluster(ClusterRecord.CATALOG_VERSION);
         boundExchange("transient", false, false);
         catalog.run(new Command.ForgetMember(ABSENT.node()));
         assertThat(exchanges()).containsExactly("transient");
         catalog.run(new Command.ReleaseNode(STAYING.next(0)));
+        assertThat(exchanges()).containsExactly("transient");
+    }
+
+    @Test
+    void theLogOfAnEarlierReleaseStillDeletesTransientExchangesAtTheOnlyNodesRestart() {
+        Member only = new Member(STAYING.node(), "n1", "one", 1, "test");
+        formCluster(ClusterRecord.LASTING_EXCHANGES - 1);
+        catalog.run(new Command.AdmitMember(only, ClusterRecord.LASTING_EXCHANGES - 1));
+        boundExchange("transient", false, false);
+        catalog.run(new Command.ForgetMember(ABSENT.node()));
+        catalog.run(new Command.ReleaseNode(STAYING.next(0)));
         assertThat(exchanges()).isEmpty();
+    }
+
+    @Test
+    void anOlderNodeCannotJoinANodeThatHasKeptATransientExchange() {
+        ClusterRecord.founding(new UUID(1, 1), new Member(STAYING.node(), "n1", "one", 1, "test"))
+                .forEach(catalog.catalog::apply);
+        catalog.run(new Command.ReleaseNode(STAYING));
+        catalog.run(new Command.DeclareExchange(
+                V, "x", "fanout", false, false, false, FieldTable.EMPTY, STAYING.operator()));
+        catalog.run(new Command.ReleaseNode(STAYING.next(0)));
+        Member joining = new Member(ABSENT.node(), "n2", "two", 1, "test");
+
+        assertThatThrownBy(() -> catalog.run(new Command.AdmitMember(joining, ClusterRecord.LASTING_EXCHANGES - 1)))
+                .hasMessageContaining("transient exchanges");
+        assertThat(catalog.run(new Command.AdmitMember(joining, ClusterRecord.LASTING_EXCHANGES)))
+                .isNotEmpty();
     }
 
     @Test

@@ -58,7 +58,7 @@ class NodesTest {
     }
 
     @Test
-    void aRestartDeletesOnlyThatNodesTransientObjects() {
+    void aRestartDeletesOnlyThatNodesTransientQueues() {
         queue("durable", true, false, HERE.operator());
         queue("transient", false, false, HERE.operator());
         queue("exclusive", true, true, new ConnectionId(HERE, 1));
@@ -69,7 +69,7 @@ class NodesTest {
         exchange("transient elsewhere", false, ELSEWHERE);
         catalog.run(new Command.ReleaseNode(HERE.next(0)));
         assertThat(names()).containsExactly("durable", "exclusive elsewhere", "transient elsewhere");
-        assertThat(catalog.vhost().exchange("transient")).isNull();
+        assertThat(catalog.vhost().exchange("transient")).isNotNull();
         assertThat(catalog.vhost().exchange("durable")).isNotNull();
         assertThat(catalog.vhost().exchange("transient elsewhere")).isNotNull();
         assertThat(catalog.run(new Command.ReleaseNode(HERE.next(0))))

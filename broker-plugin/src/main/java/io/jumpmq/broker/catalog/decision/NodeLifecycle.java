@@ -30,7 +30,7 @@ import java.util.function.Predicate;
  *   <tr><td>a node stays unreachable<td>its temporary queues, from {@link ClusterRecord#QUEUE_EVICTION} on
  *   <tr><td>a node stops or starts again<td>its exclusive and transient queues
  *   <tr><td>a node is forgotten<td>its replicas, and the queues that have no other
- *   <tr><td>the only node starts again<td>transient exchanges, which otherwise belong to the whole cluster
+ *   <tr><td>the only node starts again<td>transient exchanges, before {@link ClusterRecord#LASTING_EXCHANGES}
  * </table>
  */
 final class NodeLifecycle {
@@ -90,15 +90,20 @@ final class NodeLifecycle {
         if (hasStarted(now)) {
             return List.of();
         }
+        boolean endsExchanges = !catalog.cluster().allKnow(ClusterRecord.LASTING_EXCHANGES);
         boolean isOnlyNode = catalog.cluster().size() == 1;
-        List<Change> changes = exchangesEndWithTheirNode()
-                ? endBefore(now, new Removal(), exchange -> exchange.home().endedBefore(now))
+        List<Change> changes = exchangesBelongToTheirNode()
+                ? endBefore(
+                        now,
+                        new Removal(),
+                        exchange -> endsExchanges && exchange.home().endedBefore(now))
                 : endBefore(
                         now,
                         catalog.cluster().version() >= ClusterRecord.QUEUE_EVICTION
                                 ? Removal.keepingAwaitedExchanges()
                                 : Removal.keepingDurableExchanges(),
-                        exchange -> isOnlyNode && !exchange.home().equals(now));
+                        exchange ->
+                                endsExchanges && isOnlyNode && !exchange.home().equals(now));
         changes.add(new Change.NodeStarted(now));
         if (catalog.cluster().replicates()) {
             changes.addAll(cleared(now.node())
@@ -133,7 +138,22 @@ final class NodeLifecycle {
     }
 
     List<Change> admit(Command.AdmitMember command) {
+        if (command.catalogVersion() < ClusterRecord.LASTING_EXCHANGES && hasKeptTransientExchanges()) {
+            throw AdmissionRefusal.unsupported(command, "transient exchanges that have survived a restart");
+        }
         return withFirstReplicas(catalog.cluster().admit(command, versionCeiling()), queue -> true);
+    }
+
+    /** An older node would delete such exchanges when it replays the only node's restart. */
+    private boolean hasKeptTransientExchanges() {
+        return catalog.cluster().size() == 1
+                && catalog.cluster().allKnow(ClusterRecord.LASTING_EXCHANGES)
+                && catalog.vhosts().stream()
+                        .flatMap(vhost -> vhost.exchanges().stream())
+                        .anyMatch(exchange -> !exchange.durable()
+                                && !exchange.home()
+                                        .equals(catalog.incarnation(
+                                                exchange.home().node())));
     }
 
     /**
@@ -188,7 +208,7 @@ final class NodeLifecycle {
                     .filter(queue -> isOnlyOn(node, queue))
                     .forEach(removal::queue);
             staying.addAll(QueueMoves.without(vhost, node));
-            if (exchangesEndWithTheirNode()) {
+            if (exchangesBelongToTheirNode()) {
                 removeTransient(vhost, exchange -> exchange.home().node().equals(node), removal);
             }
         }
@@ -211,10 +231,10 @@ final class NodeLifecycle {
     }
 
     /**
-     * Whether transient exchanges are deleted when their node restarts: on a single node, and in a cluster until its
-     * last member is upgraded.
+     * Whether transient exchanges belong to the node on which they were declared. That is so on a standalone node, and
+     * in a cluster below {@link ClusterRecord#NODE_LIFECYCLE}.
      */
-    private boolean exchangesEndWithTheirNode() {
+    private boolean exchangesBelongToTheirNode() {
         return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE;
     }
 }

@@ -145,7 +145,7 @@ public final class RingDocuments {
         }
         map.put("epoch", state.epoch());
         map.put("digest", digest(state));
-        map.put("buckets", entries(array(state).runs()));
+        map.put("buckets", entries(Rings.array(state).runs()));
         if (!pins.isEmpty()) {
             map.put("pins", entries(pins));
         }
@@ -158,14 +158,6 @@ public final class RingDocuments {
                         ? List.<Object>of(one.destination(), one.weight())
                         : List.<Object>of(one.destination(), one.weight(), EXCHANGE))
                 .toList();
-    }
-
-    /** A ring's state in the form that the catalog command to restore a ring takes. */
-    public static Command.RingArray array(RingState<RingMember> state) {
-        List<Command.Weight> runs = new ArrayList<>();
-        state.forEachRun((member, length) -> runs.add(new Command.Weight(
-                DestinationKind.of(member.destination()), Documents.name(member.destination()), length)));
-        return new Command.RingArray(state.algorithm(), state.epoch(), runs);
     }
 
     /**

@@ -260,7 +260,7 @@ public final class RingResources {
         RingState<RingMember> earlier = changeAt(call, router).before();
         RingMemory.reserveRuns(call, earlier);
         RingMemory.reserveBuckets(call, earlier.bucketCount());
-        RingState<RingMember> restored = Rings.restored(vhost, call.at("exchange"), RingDocuments.array(earlier));
+        RingState<RingMember> restored = Rings.restored(vhost, call.at("exchange"), Rings.array(earlier));
         return preview(call, new RingChange<>(router.state(), restored));
     }
 
@@ -324,7 +324,7 @@ public final class RingResources {
 
     /** The ring's state before the change that led to the epoch in the path. */
     private static Command.RingArray before(Call call, ConsistentHashRouter router) {
-        return RingDocuments.array(changeAt(call, router).before());
+        return Rings.array(changeAt(call, router).before());
     }
 
     /** The change that led to the epoch in the path. */

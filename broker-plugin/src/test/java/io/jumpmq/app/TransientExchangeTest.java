@@ -1,0 +1,226 @@
+package io.jumpmq.app;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.app.cluster.Resolver;
+import io.jumpmq.management.Api;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A single node keeps an exchange that is not durable, and a program may declare it differently after a restart. */
+class TransientExchangeTest {
+    private static final String RING = "x-consistent-hash";
+    private static final List<String> QUEUES = List.of("a", "b", "c", "d");
+
+    @TempDir
+    private Path folder;
+
+    private JumpMq broker;
+    private Connection connection;
+    private Api api;
+
+    @AfterEach
+    void stop() throws IOException {
+        if (broker != null) {
+            connection.close();
+            broker.close();
+        }
+    }
+
+    private Channel restart(String... settings) throws Exception {
+        stop();
+        List<String> lines = new ArrayList<>(List.of(settings));
+        lines.add("jumpmq.data_dir = " + folder.resolve("data"));
+        broker = ServerCommand.builder(
+                        ConfiguredBroker.settings(lines.toArray(String[]::new)), "127.0.0.1", Map.of(), Resolver.SYSTEM)
+                .management(0)
+                .start();
+        api = Api.of(broker);
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        factory.setAutomaticRecoveryEnabled(false);
+        connection = factory.newConnection();
+        return connection.createChannel();
+    }
+
+    /** Declares a ring whose layout no order of binds gives, and returns its digest. */
+    private String startWithRing(Map<String, Object> arguments) throws Exception {
+        Channel channel = restart();
+        channel.exchangeDeclare("ring", RING, false, false, arguments);
+        for (String queue : QUEUES) {
+            channel.queueDeclare(queue, true, false, false, null);
+            channel.queueBind(queue, "ring", "5");
+        }
+        channel.queueBind("a", "ring", "10");
+        channel.exchangeBind("ring", "amq.topic", "#");
+        return digest("ring");
+    }
+
+    private String digest(String ring) {
+        String digest =
+                api.get("rings/%2F/" + ring).expect(200).json().path("digest").asText();
+        assertThat(digest).isNotEmpty();
+        return digest;
+    }
+
+    private static long arriving(Channel channel, String exchange) throws Exception {
+        channel.confirmSelect();
+        for (int i = 0; i < 20; i++) {
+            channel.basicPublish(exchange, "key-" + i, null, "job".getBytes(UTF_8));
+        }
+        channel.waitForConfirmsOrDie();
+        long count = 0;
+        for (String queue : QUEUES) {
+            count += channel.queuePurge(queue).getMessageCount();
+        }
+        return count;
+    }
+
+    private static void assertRefused(ThrowingCallable declaration, String text) {
+        assertThatThrownBy(declaration).rootCause().hasMessageContaining("406").hasMessageContaining(text);
+    }
+
+    @Test
+    void theRingStaysThroughRestartsAndRepeatedDeclarations() throws Exception {
+        String digest = startWithRing(Map.of());
+
+        assertThat(arriving(restart(), "amq.topic")).isEqualTo(20);
+        Channel channel = restart();
+        channel.exchangeDeclare("ring", RING);
+        channel.queueBind("d", "ring", "5");
+
+        assertThat(digest("ring")).isEqualTo(digest);
+        assertRefused(() -> channel.exchangeDeclare("ring", "fanout"), "inequivalent arg 'type'");
+    }
+
+    @Test
+    void aDeclarationThatOmitsArgumentsKeepsThem() throws Exception {
+        String digest = startWithRing(Map.of("hash-header", "customer", "x-ordered", true));
+
+        restart().exchangeDeclare("ring", RING);
+
+        assertThat(digest("ring")).isEqualTo(digest);
+        assertThat(api.get("exchanges/%2F/ring").json().path("arguments")).hasSize(2);
+    }
+
+    @Test
+    void otherFlagsAndSettingsTakeEffectAndMoveNoKey() throws Exception {
+        String digest = startWithRing(Map.of());
+        Channel channel = restart();
+
+        channel.exchangeDeclare("ring", RING, true, false, Map.of("x-ordered", true));
+
+        assertThat(api.get("exchanges/%2F/ring").json().path("durable").asBoolean())
+                .isTrue();
+        assertThat(digest("ring")).isEqualTo(digest);
+        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
+        assertRefused(() -> channel.exchangeDeclare("ring", RING), "inequivalent arg 'durable'");
+        restart();
+        assertThat(digest("ring")).isEqualTo(digest);
+    }
+
+    @Test
+    void anotherTypeBeginsWithoutItsOwnBindingsAlsoInAPipeline() throws Exception {
+        startWithRing(Map.of());
+        Channel channel = restart();
+
+        channel.exchangeDeclareNoWait("other", "direct", false, false, false, null);
+        channel.exchangeDeclareNoWait("ring", "fanout", false, false, false, null);
+        channel.queueBind("a", "ring", "");
+
+        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
+    }
+
+    @Test
+    void anotherHashedHeaderTakesEffect() throws Exception {
+        startWithRing(Map.of("hash-header", "customer"));
+
+        restart().exchangeDeclare("ring", RING, false, false, Map.of("hash-header", "order"));
+
+        assertThat(api.get("exchanges/%2F/ring")
+                        .json()
+                        .at("/arguments/hash-header")
+                        .asText())
+                .isEqualTo("order");
+    }
+
+    @Test
+    void aRefusedDeclarationChangesNothing() throws Exception {
+        String digest = startWithRing(Map.of());
+        Channel channel = restart();
+
+        assertRefused(
+                () -> channel.exchangeDeclare("ring", RING, false, false, Map.of("hash-property", "colour")), "colour");
+
+        assertThat(digest("ring")).isEqualTo(digest);
+        connection.createChannel().exchangeDeclare("ring", "topic");
+    }
+
+    @Test
+    void aRingKeepsItsLayoutAndOtherClientsBindingsWhenADestinationIsReplaced() throws Exception {
+        Channel channel = restart();
+        channel.exchangeDeclare("outer", RING, true);
+        for (String shard : List.of("first", "second", "third")) {
+            channel.exchangeDeclare(shard, "fanout");
+            channel.exchangeBind(shard, "outer", "5");
+        }
+        String digest = digest("outer");
+        channel = restart();
+        channel.queueBind(channel.queueDeclare().getQueue(), "first", "");
+
+        api.put("exchanges/%2F/first", "{\"type\":\"fanout\",\"durable\":true}").expect(201);
+
+        assertThat(digest("outer")).isEqualTo(digest);
+        assertThat(api.get("exchanges/%2F/first/bindings/source").json()).hasSize(1);
+    }
+
+    @Test
+    void aDelayedExchangeIsNotReplacedOnceItHoldsNewMessages() throws Exception {
+        Map<String, Object> delayed = Map.of("x-delayed-type", "fanout");
+        restart().exchangeDeclare("later", "x-delayed-message", false, false, delayed);
+        Channel channel = restart();
+        channel.confirmSelect();
+        channel.basicPublish(
+                "later",
+                "",
+                new AMQP.BasicProperties.Builder()
+                        .headers(Map.of("x-delay", 3_600_000))
+                        .build(),
+                new byte[0]);
+        channel.waitForConfirmsOrDie();
+
+        assertRefused(() -> channel.exchangeDeclare("later", "fanout"), "inequivalent arg 'type'");
+    }
+
+    @Test
+    void aFileIsAppliedWhenItChangesTheExchangeAndMayBeSkippedOtherwise() throws Exception {
+        String definitions = """
+                {"exchanges": [{"vhost": "/", "name": "ring", "type": "%s", "durable": false}],
+                 "queues": [{"vhost": "/", "name": "a"}, {"vhost": "/", "name": "b"},
+                            {"vhost": "/", "name": "c"}, {"vhost": "/", "name": "d"}],
+                 "bindings": [{"vhost": "/", "source": "ring", "destination": "a", "routing_key": "10"}]}
+                """;
+        Path file = Files.writeString(folder.resolve("definitions.json"), definitions.formatted("direct"));
+        String[] settings = {"load_definitions = " + file, "definitions.skip_if_unchanged = true"};
+        assertThat(arriving(restart(settings), "ring")).isZero();
+
+        Files.writeString(file, definitions.formatted(RING));
+
+        assertThat(arriving(restart(settings), "ring")).isEqualTo(20);
+        assertThat(arriving(restart(settings), "ring")).isEqualTo(20);
+    }
+}
