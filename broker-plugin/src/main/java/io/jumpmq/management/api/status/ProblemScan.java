@@ -49,6 +49,15 @@ public final class ProblemScan {
         }
     }
 
+    /** The rows of one queue, as the request's user may see them. */
+    public List<Map<String, @Nullable Object>> rowsOf(Call call, VirtualHost vhost, QueueRecord queue) {
+        return rows(
+                vhost,
+                queue,
+                () -> call.authorization(vhost).allows(Operation.READ, queue.name()),
+                () -> mayBeUnserved(vhost, queue));
+    }
+
     /** Few queues need to know this, and the first answer reads all rings of the virtual host. */
     private boolean mayBeUnserved(VirtualHost vhost, QueueRecord queue) {
         return unservedByVhost
