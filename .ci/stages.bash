@@ -4,7 +4,7 @@
 # shellcheck source=tools.bash
 source .ci/tools.bash
 
-upgradable_releases=(6a981d05 b1df9ecc) # 0.5.0 and 0.6.0
+upgradable_releases=(b1df9ecc 5f4d9a61c) # 0.6.0 and 1.0.0
 refused_release=8e1bbd58 # 0.3.0
 packages=$scratch/packages # .ci/test-packages deletes this directory.
 maven=(mvn --batch-mode --no-transfer-progress)

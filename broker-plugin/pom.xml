@@ -359,7 +359,7 @@
             <configuration>
               <oldVersion>
                 <file>
-                  <path>${project.basedir}/src/test/resources/releases/0.6.0-api.jar</path>
+                  <path>${project.basedir}/src/test/resources/releases/1.0.0-api.jar</path>
                 </file>
               </oldVersion>
             </configuration>

@@ -226,7 +226,7 @@ class OldStoreTest {
 
     /** The observations would be the same without some of these records. */
     @ParameterizedTest
-    @ValueSource(strings = {"0.6.0-killed", "0.6.0-stopped"})
+    @ValueSource(strings = {"0.6.0-killed", "0.6.0-stopped", "1.0.0-killed", "1.0.0-stopped"})
     void theFixturesOfFormat4HaveItsNewRecords(String fixture, @TempDir Path directory) throws Exception {
         unpack(fixture + ".zip", directory);
         RecordedLog log = RecordedLog.of(directory);

@@ -28,7 +28,7 @@ class RollingUpgradeIT {
     private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
     private static final String WITH_TENANTS =
             "{\"arguments\": {\"x-elastic\": true, \"x-tenant-word\": 1}, \"durable\": true}";
-    private static final List<String> RELEASES = List.of("0.5.0", "0.6.0");
+    private static final List<String> RELEASES = List.of("0.6.0", "1.0.0");
     private static final int KEYS = 20;
 
     private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
