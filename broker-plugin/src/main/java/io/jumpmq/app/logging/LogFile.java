@@ -15,6 +15,7 @@ import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -57,17 +58,28 @@ final class LogFile extends OutputStream {
         appender.doAppend(Arrays.copyOfRange(bytes, offset, offset + length));
     }
 
-    /** Begins a new file. A file that an external tool rotates is reopened at the same path. */
+    /** Begins a new file. A file that rotates by date, or that an external tool rotates, is only reopened. */
     void rotate() {
         rotate(appender);
     }
 
     static void rotate(FileAppender<?> appender) {
-        if (appender instanceof RollingFileAppender<?> rolling) {
-            rolling.rollover();
-        } else {
+        if (!(appender instanceof RollingFileAppender<?> rolling)) {
             appender.stop();
             appender.start();
+        } else if (rolling.getRollingPolicy() instanceof TimeBasedRollingPolicy) {
+            // Its rollover renames the file after the last period that has ended. That name is unset, or taken.
+            reopen(rolling);
+        } else {
+            rolling.rollover();
+        }
+    }
+
+    private static void reopen(FileAppender<?> appender) {
+        try {
+            appender.openFile(appender.getFile());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -175,7 +175,8 @@ public record LogSettings(Settings settings) {
     }
 
     /**
-     * Rotates the log file, after the lines so far. A file that an external tool rotates is reopened at the same path.
+     * Rotates the log file, after the lines so far. A file that rotates by date, or that an external tool rotates, is
+     * only reopened.
      *
      * @throws IllegalArgumentException if there is no log file, or its disk does not respond in time
      */

@@ -12,11 +12,18 @@ import io.jumpmq.config.Settings;
 import io.jumpmq.testing.ExpectedLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Operators change the level and rotate the log of a running process. */
@@ -74,6 +81,34 @@ class LogControlTest {
         root.error("new");
         assertThat(text("x.log")).contains("new").doesNotContain("old");
         assertThat(text("x.log.0")).contains("old");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1MB"})
+    void aFileThatRotatesByDateKeepsGettingLines(String size) throws Exception {
+        log("log.file.rotation.date = $M1", "log.file.rotation.size = " + size);
+        root.error("old");
+        LogSettings.rotate();
+        root.error("new");
+        assertThat(text("x.log")).contains("old", "new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1MB"})
+    void rotatingAfterARotationByDateKeepsTheEarlierPeriodsLines(String size) throws Exception {
+        Path file = Files.writeString(directory.resolve("x.log"), "earlier period\n");
+        Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(Duration.ofDays(32))));
+        log("log.file.rotation.date = $M1", "log.file.rotation.size = " + size);
+        root.error("old");
+        LogSettings.rotate();
+        root.error("new");
+        LogSettings.finish();
+        try (Stream<Path> files = Files.list(directory)) {
+            assertThat(files.filter(other -> !other.equals(file)))
+                    .singleElement(InstanceOfAssertFactories.PATH)
+                    .hasContent("earlier period");
+        }
+        assertThat(text("x.log")).contains("old", "new");
     }
 
     @Test
