@@ -8,6 +8,7 @@ import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.management.api.nodes.RabbitMqPlugins;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,19 +34,6 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND")
 final class PluginsCommand {
-    /** The RabbitMQ plugins whose function is part of the broker. */
-    private static final List<String> BUILT_IN = List.of(
-            "rabbitmq_amqp1_0",
-            "rabbitmq_auth_backend_oauth2",
-            "rabbitmq_consistent_hash_exchange",
-            "rabbitmq_delayed_message_exchange",
-            "rabbitmq_management",
-            "rabbitmq_management_agent",
-            "rabbitmq_prometheus",
-            "rabbitmq_random_exchange",
-            "rabbitmq_shovel",
-            "rabbitmq_shovel_management");
-
     private final Console console;
 
     private PluginsCommand(Console console) {
@@ -153,11 +141,13 @@ final class PluginsCommand {
     int enable(
             @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,
             @Mixin SwitchOptions options) {
-        List<String> others =
-                names.stream().filter(name -> !BUILT_IN.contains(name)).toList();
+        List<String> others = names.stream()
+                .filter(name -> !RabbitMqPlugins.BUILT_IN.contains(name))
+                .toList();
         if (!others.isEmpty()) {
             throw new UsageException("cannot enable " + String.join(", ", others)
-                    + ": not built in, and JumpMQ cannot run RabbitMQ plugins (built in: " + String.join(", ", BUILT_IN)
+                    + ": not built in, and JumpMQ cannot run RabbitMQ plugins (built in: "
+                    + String.join(", ", RabbitMqPlugins.BUILT_IN)
                     + "); to add a JumpMQ plugin, put its jar into the server's --plugins-dir and restart the server");
         }
         if (!options.quiet) {
@@ -176,7 +166,7 @@ final class PluginsCommand {
             @Parameters(paramLabel = "NAME", arity = "1..*", description = "The plugin names.") List<String> names,
             @Mixin SwitchOptions options) {
         for (String name : names) {
-            if (BUILT_IN.contains(name)) {
+            if (RabbitMqPlugins.BUILT_IN.contains(name)) {
                 // Not an error: by default, Ansible disables every plugin that a playbook does not name.
                 console.err().println("Warning: plugin " + name + " is built in and stays enabled.");
             } else if (!name.startsWith("rabbitmq_")) {

@@ -64,19 +64,6 @@ final class Environment {
     /** The variables for RabbitMQ's data directory, the most specific last. */
     private static final String[] DATA = {"RABBITMQ_DATA_DIR", "RABBITMQ_MNESIA_BASE", "RABBITMQ_MNESIA_DIR"};
 
-    /** Variables that concern only RabbitMQ's internals, or that other code reads. */
-    private static final Pattern WITHOUT_EFFECT = Pattern.compile("RABBITMQ_(DATA_DIR|MNESIA_BASE|MNESIA_DIR|LOGS"
-            + "|NODE_PORT|NODE_IP_ADDRESS|CONFIG_FILES?|VERSION|HOME|PGP_KEY_ID|PID_FILE|KEEP_PID_FILE_ON_EXIT|DIST_PORT"
-            + "|ERL(ANG)?_COOKIE|ERL_COOKIE_FILE|SECURE_PASSWORD|USE_LONGNAME|ENABLED_PLUGINS(_FILE)?|PLUGINS_DIR|PLUGINS_EXPAND_DIR|SERVER_.*|CTL_.*|CLI_.*"
-            + "|IO_THREAD_POOL_SIZE|MAX_NUMBER_OF_(PROCESSES|ATOMS)|DISTRIBUTION_BUFFER_SIZE|SCHEDULER_BIND_TYPE"
-            + "|(FORCED_)?FEATURE_FLAGS.*|MOTD_FILE|SCHEMA_DIR|GENERATED_CONFIG_DIR|QUORUM_DIR|STREAM_DIR|UPGRADE_LOG"
-            + "|PRODUCT_(NAME|VERSION)|DEFAULT_ALLOC_ARGS|ALLOC_ARGS|BOOT_MODULE|SYS_PREFIX|SCRIPTS_DIR|EXT_DIR|BASE"
-            + "|ADVANCED_CONFIG_FILE|SERVICENAME|CONSOLE_LOG|BUILD.*)");
-
-    /** Variables that affect who can connect or publish, and so must not be ignored. */
-    private static final Pattern GRAVE =
-            Pattern.compile("RABBITMQ_(DEFAULT_.*|SSL_.*|MANAGEMENT_SSL_.*|VM_MEMORY_HIGH_WATERMARK)");
-
     private final Map<String, String> environment;
     private final Settings.Builder settings;
     private final Problems problems;
@@ -132,14 +119,8 @@ final class Environment {
             if (!value.isEmpty() || Options.SECRETS.contains(option)) {
                 settings.set(name, option.key(), value);
             }
-        } else if (!secretFromFile(name, rabbitMqSetting(withoutFile(name)))
-                && !WITHOUT_EFFECT.matcher(name).matches()) {
-            if (GRAVE.matcher(name).matches()) {
-                problems.error("the environment variable " + name
-                        + " is not supported: unset it and use the equivalent setting in the configuration file");
-            } else {
-                problems.warning("The environment variable " + name + " has no effect in JumpMQ");
-            }
+        } else if (!secretFromFile(name, rabbitMqSetting(withoutFile(name)))) {
+            new UnsupportedVariables(problems).report(name, value);
         }
     }
 

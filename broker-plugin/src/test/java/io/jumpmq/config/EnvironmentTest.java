@@ -104,6 +104,39 @@ class EnvironmentTest {
     }
 
     @Test
+    void anUnsupportedVariableNamesWhatToUse() {
+        refused(Map.of("RABBITMQ_VM_MEMORY_HIGH_WATERMARK", "0.5"), "set vm_memory_high_watermark.relative or");
+        refused(Map.of("RABBITMQ_SSL_CERTFILE", "x"), "set ssl_options.certfile in");
+        refused(Map.of("RABBITMQ_MANAGEMENT_SSL_KEYFILE", "x"), "set management.ssl.keyfile in");
+        assertThat(read(Map.of("RABBITMQ_DIST_PORT", "25673", "RABBITMQ_PID_FILE", "pid"))
+                        .warnings())
+                .satisfiesExactly(
+                        port -> assertThat(port).contains("RABBITMQ_DIST_PORT", "set cluster.port"),
+                        pid -> assertThat(pid).contains("writes no PID file", "await_startup"));
+    }
+
+    @Test
+    void onlyEnabledPluginsThatJumpMqLacksGetAWarning() throws IOException {
+        Path file = directory.resolve("enabled_plugins");
+        Map<String, String> environment = Map.of("RABBITMQ_ENABLED_PLUGINS_FILE", file.toString());
+        assertThat(read(environment).warnings()).isEmpty();
+
+        Files.writeString(file, "% not rabbitmq_stomp\n[rabbitmq_management,rabbitmq_peer_discovery_k8s].\n");
+        assertThat(read(environment).warnings()).isEmpty();
+
+        Files.writeString(file, "[rabbitmq_mqtt, rabbitmq_management,\n rabbitmq_federation].\n");
+        assertThat(read(environment).warnings())
+                .singleElement()
+                .asString()
+                .contains("these plugins: rabbitmq_mqtt, rabbitmq_federation.");
+        assertThat(read(Map.of("RABBITMQ_ENABLED_PLUGINS", "rabbitmq_shovel,rabbitmq_stomp"))
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains("these plugins: rabbitmq_stomp.");
+    }
+
+    @Test
     void otherRabbitMqVariablesGetAWarningUnlessTheyAreInternal() {
         assertThat(read(Map.of("RABBITMQ_ADVANCED_CONFIG_FILE", "/a")).warnings())
                 .containsExactly("The environment variable RABBITMQ_ADVANCED_CONFIG_FILE has no effect in JumpMQ");
