@@ -2,8 +2,10 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.management.api.parameters.MissingReplicas;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +74,11 @@ final class PolicyVerbs {
             if (policy.has("warning")) {
                 ctl.console().printError("Warning: " + policy.path("warning").asText());
             }
+            policy.path("ignored_settings")
+                    .valueStream()
+                    .map(PolicyVerbs::ignoredSetting)
+                    .filter(setting -> !MissingReplicas.covers(setting))
+                    .forEach(setting -> ctl.console().printError("Warning: " + setting));
             for (JsonNode conflict : policy.path("policy_conflicts")) {
                 ctl.console()
                         .err()
@@ -80,6 +87,13 @@ final class PolicyVerbs {
         } catch (ManagementException e) { // Only warn: the policy itself has been set.
             ctl.console().err().println("Warning: cannot check for conflicts with other policies: " + e.getMessage());
         }
+    }
+
+    private static IgnoredSetting ignoredSetting(JsonNode setting) {
+        return new IgnoredSetting(
+                setting.path("key").asText(),
+                setting.path("policy").asText(),
+                setting.path("reason").asText());
     }
 
     private static void clearPolicy(CtlCommand ctl, List<String> arguments, boolean operator) {

@@ -48,7 +48,8 @@ public final class PolicyResources {
                     Policy policy = one(call, operator);
                     List<PolicyConflict> conflicts =
                             conflicts(ManagedVhosts.require(call), operator).getOrDefault(policy.name(), List.of());
-                    return Listing.of(call, document(new InVhost(ManagedVhosts.require(call), policy, conflicts)));
+                    return Listing.of(
+                            call, document(new InVhost(ManagedVhosts.require(call), policy, conflicts), nodes(call)));
                 })
                 .put(path + "/{vhost}/{name}", call -> require(call, operator), call -> put(call, operator))
                 .delete(path + "/{vhost}/{name}", call -> {
@@ -97,12 +98,17 @@ public final class PolicyResources {
                     .forEach(policy ->
                             all.add(new InVhost(vhost, policy, conflicts.getOrDefault(policy.name(), List.of()))));
         }
+        int nodes = nodes(call);
         return Listing.of(
                 call,
                 all,
                 Comparator.comparing((InVhost one) -> one.vhost.name()).thenComparing(one -> one.policy.name()),
                 one -> one.policy.name(),
-                PolicyResources::document);
+                one -> document(one, nodes));
+    }
+
+    private static int nodes(Call call) {
+        return call.cluster().members().size();
     }
 
     /**
@@ -207,9 +213,13 @@ public final class PolicyResources {
         throw HttpError.badRequest("Validation failed\n\n" + key + " cannot be " + value + "\n");
     }
 
-    private static Map<String, @Nullable Object> document(InVhost one) {
+    private static Map<String, @Nullable Object> document(InVhost one, int nodes) {
         Map<String, @Nullable Object> document = document(one.vhost.name(), one.policy);
-        QueueWarning.allOf(one.vhost, one.policy).ifPresent(warning -> document.put("warning", warning));
+        Stream.concat(
+                        MissingReplicas.of(one.policy, nodes).stream(),
+                        QueueWarning.allOf(one.vhost, one.policy).stream())
+                .reduce((earlier, later) -> earlier + ". Also, " + later)
+                .ifPresent(warning -> document.put("warning", warning));
         return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);
     }
 }
