@@ -39,6 +39,9 @@ public final class ManagementClient {
     /** The statuses with which a web server answers a path outside the API. */
     private static final Set<Integer> WRONG_PATH = Set.of(400, 404, 405);
 
+    private static final String LOST_PASSWORD = ". If no administrator's password is known, restart the node with a"
+            + " load_definitions file that sets a new one: see \"A lost password\" in docs/operate/security.md";
+
     private static final Pattern PADDED = Pattern.compile("^[\\h\"']|[\\h\"']$");
 
     private final URI base;
@@ -276,7 +279,7 @@ public final class ManagementClient {
                 reason.isEmpty() || reason.equals("Login failed")
                         ? "login refused for user '" + TextFile.visible(user)
                                 + "': check --username and the password (--password-file, or JUMPMQ_PASSWORD)"
-                                + passwordHint
+                                + passwordHint + LOST_PASSWORD
                         : "user '" + user + "' is not authorized: " + reason;
             case 404 ->
                 reason.isEmpty() || reason.equals("Not Found")
