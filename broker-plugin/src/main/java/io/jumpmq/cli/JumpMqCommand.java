@@ -5,16 +5,13 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.OutputException;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
-import io.jumpmq.cli.ctl.VerbCommand;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.cli.ring.RingCommands;
 import io.jumpmq.cli.uniformity.UniformityCommand;
 import io.jumpmq.text.Secrets;
-import io.jumpmq.text.Suggestion;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -170,14 +167,12 @@ public final class JumpMqCommand {
                 return "an unexpected argument follows a password or another secret: quote a value with spaces, and"
                         + " write -- before one that begins with a dash";
             } else if (unmatched.isUnknownOption()) {
-                String option = word.split("=", 2)[0];
-                return "unknown option '" + option + "'"
-                        + Suggestion.of(option, command.optionsMap().keySet());
+                return UnknownWords.option(word.split("=", 2)[0], command);
             } else if (!command.subcommands().isEmpty()) {
-                return unknownCommand(word, command);
+                return UnknownWords.command(word, command);
             }
         } else if (exception.getArgSpec() == null && exception.getValue() != null) {
-            return unknownCommand(exception.getValue(), command); // The unknown word is the argument of 'help'.
+            return UnknownWords.command(exception.getValue(), command); // The unknown word is the argument of 'help'.
         }
         String message = String.valueOf(exception.getMessage());
         for (String argument : line) {
@@ -189,26 +184,6 @@ public final class JumpMqCommand {
     /** Whether the arguments after this one may be the words of a secret. */
     private static boolean precedesSecret(String argument) {
         return Secrets.isNamedIn(argument) || argument.equals("add_user") || argument.equals("authenticate_user");
-    }
-
-    private static String unknownCommand(String word, CommandSpec command) {
-        return "unknown command '" + word + "'"
-                + Suggestion.of(word, command.subcommands().keySet(), verbsBelow(command));
-    }
-
-    /** The verbs of a command's subcommands, each with its whole command, such as "jumpmq ctl status" for "status". */
-    private static Map<String, String> verbsBelow(CommandSpec command) {
-        Map<String, String> verbs = new HashMap<>();
-        for (CommandLine subcommand : command.subcommands().values()) {
-            CommandSpec spec = subcommand.getCommandSpec();
-            if (spec.userObject() instanceof VerbCommand tool) {
-                for (String usage : tool.verbs().keySet()) {
-                    String verb = usage.split(" ", 2)[0];
-                    verbs.putIfAbsent(verb, spec.qualifiedName() + " " + verb);
-                }
-            }
-        }
-        return verbs;
     }
 
     private static int fail(Console console, Exception exception, CommandLine command) {

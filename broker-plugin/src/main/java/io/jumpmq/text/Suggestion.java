@@ -3,6 +3,7 @@ package io.jumpmq.text;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Suggests the closest known word for a misspelled one. */
@@ -11,18 +12,22 @@ public final class Suggestion {
 
     /** Returns a suffix such as "; did you mean 'show'?", or an empty string if no known word is close. */
     public static String of(String given, Collection<String> known) {
-        return of(given, known, Map.of());
+        return of(given, known, Map.of(), word -> true);
     }
 
     /**
      * Also considers words that belong to another command. A known word wins over one of those that is equally close.
      *
      * @param elsewhere the whole command to suggest for each such word
+     * @param isOffered whether the closest word may be suggested. If it may not, there is no suggestion, because the
+     *     next closest is unlikely to be what the user meant
      */
-    public static String of(String given, Collection<String> known, Map<String, String> elsewhere) {
+    public static String of(
+            String given, Collection<String> known, Map<String, String> elsewhere, Predicate<String> isOffered) {
         return Stream.concat(known.stream(), elsewhere.keySet().stream().sorted())
                 .filter(word -> isNear(given, word))
                 .min(Comparator.comparingInt(word -> distance(given, word)))
+                .filter(isOffered)
                 .map(word -> "; did you mean '" + (known.contains(word) ? word : elsewhere.get(word)) + "'?")
                 .orElse("");
     }

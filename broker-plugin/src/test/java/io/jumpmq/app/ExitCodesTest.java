@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +89,14 @@ class ExitCodesTest {
                     Map<String, Integer> codes = Map.of("ctl", 64, "queues", 64, "problems", 3);
                     assertThat(wrong.code()).isEqualTo(codes.getOrDefault(command, 2));
                 }));
+    }
+
+    @Test
+    void theServerExplainsWhyItDoesNotDetach() {
+        Result result = run("server", "-detached");
+
+        assertThat(result.err()).contains("start it under a supervisor");
+        assertThat(result.code()).isEqualTo(2);
     }
 
     @TestFactory

@@ -4,6 +4,7 @@ import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.app.startup.TlsLoader;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.replica.NodeTags;
+import io.jumpmq.cli.common.HostName;
 import io.jumpmq.cluster.ClusterTimeouts;
 import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.config.Address;
@@ -262,7 +263,7 @@ public record ClusterSettings(
         if (nodeName.contains("@")) {
             return NodeName.host(nodeName);
         }
-        String host = NodeName.hostName();
+        String host = HostName.ofThisMachine();
         return new InetSocketAddress(host, 0).isUnresolved() ? LOCALHOST : host;
     }
 }

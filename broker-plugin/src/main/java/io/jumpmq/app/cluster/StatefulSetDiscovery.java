@@ -2,6 +2,7 @@ package io.jumpmq.app.cluster;
 
 import io.jumpmq.app.startup.NodeName;
 import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.cli.common.HostName;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Settings;
 import java.net.InetAddress;
@@ -44,7 +45,7 @@ record StatefulSetDiscovery(String self, List<String> others, boolean mayFound, 
         Optional<Matcher> pod = Stream.of(
                         nodeHost,
                         settings.find(ClusterOptions.HOST).orElse(""),
-                        environment.getOrDefault("HOSTNAME", NodeName.hostName()))
+                        environment.getOrDefault("HOSTNAME", HostName.ofThisMachine()))
                 .map(POD::matcher)
                 .filter(Matcher::matches)
                 .findFirst();

@@ -1,25 +1,19 @@
 package io.jumpmq.app.startup;
 
+import io.jumpmq.cli.common.HostName;
 import io.jumpmq.config.ClusterOptions;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /** Determines a node's name. */
 public final class NodeName {
-    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
-
     private NodeName() {}
 
     public static String of(Settings settings) {
         return settings.find(Options.EXACT_NODE_NAME)
-                .or(() -> listed(settings, hostName()))
+                .or(() -> listed(settings, HostName.ofThisMachine()))
                 .orElseGet(() -> withHost(settings.get(Options.NODE_NAME)));
     }
 
@@ -53,26 +47,6 @@ public final class NodeName {
 
     /** Appends this machine's host name, unless the name has a host already. */
     public static String withHost(String name) {
-        return name.contains("@") ? name : name + "@" + hostName();
-    }
-
-    /**
-     * This machine's host name. It is read from the kernel if possible, because a lookup can take long where DNS is not
-     * set up.
-     */
-    public static String hostName() {
-        try {
-            return Files.readString(HOST_NAME).strip();
-        } catch (IOException e) {
-            return askedHostName();
-        }
-    }
-
-    private static String askedHostName() {
-        try {
-            return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException e) {
-            return "localhost";
-        }
+        return name.contains("@") ? name : name + "@" + HostName.ofThisMachine();
     }
 }

@@ -34,7 +34,9 @@ public final class CtlCommand extends VerbCommand {
     @Option(
             names = "--unit",
             paramLabel = "UNIT",
-            description = "The unit of --within: days, weeks (default), months or years.")
+            description =
+                    "The unit of --within: days, weeks (default), months or years. For status and memory_breakdown:"
+                            + " bytes, kb, mb, gb (default) or tb.")
     String unit = "weeks";
 
     @Option(
@@ -106,8 +108,20 @@ public final class CtlCommand extends VerbCommand {
     }
 
     @Override
+    CtlException unknown(String name) {
+        String advice = UnsupportedVerbs.ADVICE.get(name);
+        return advice == null
+                ? notFound(name, Verbs.ALL.keySet(), Map.of())
+                : new CtlException(
+                        CtlException.SOFTWARE, "Error:\n'" + name + "' is not supported by JumpMQ: " + advice);
+    }
+
+    @Override
     Task task(String name, List<String> arguments) {
-        Verb known = find(name, Verbs.ALL, Map.of());
+        Verb known = Verbs.ALL.get(name);
+        if (known == null) {
+            throw unknown(name);
+        }
         requireArguments(arguments, known.usage(), known.min(), known.max());
         return () -> known.action().run(this, arguments);
     }

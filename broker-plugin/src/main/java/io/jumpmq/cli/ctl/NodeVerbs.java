@@ -9,6 +9,7 @@ import java.util.Map;
 /** The verbs for a running node as a whole: limits, settings, logs, and stopping and starting its broker. */
 final class NodeVerbs {
     private static final int BAD_REQUEST = 400;
+    private static final String ROTATION_BY_DATE = "log.file.rotation.date";
     private static final List<String> LEVELS = List.of("debug", "info", "warning", "error", "critical", "none");
 
     private NodeVerbs() {}
@@ -31,10 +32,7 @@ final class NodeVerbs {
     }
 
     static String node(CtlCommand ctl) {
-        return ctl.client()
-                .get(ManagementClient.path("ctl", "state"))
-                .path("node")
-                .asText();
+        return AnsweringNode.of(ctl.client()).name();
     }
 
     private static void set(CtlCommand ctl, String key, String value) {
@@ -89,6 +87,10 @@ final class NodeVerbs {
     private static void rotateLogs(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Rotating logs for node " + node(ctl) + " ...");
         ctl.client().post(ManagementClient.path("ctl", "rotate_logs"), Map.of());
+        JsonNode settings = ctl.client().get(ManagementClient.path("ctl", "environment"));
+        if (!settings.path(ROTATION_BY_DATE).asText().isEmpty()) {
+            ctl.note("The log file was only reopened, because " + ROTATION_BY_DATE + " decides when it is rotated.");
+        }
     }
 
     private static void environment(CtlCommand ctl, List<String> arguments) {

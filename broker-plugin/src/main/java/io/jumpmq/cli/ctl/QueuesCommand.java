@@ -227,8 +227,16 @@ public final class QueuesCommand extends VerbCommand {
     }
 
     @Override
+    CtlException unknown(String name) {
+        return notFound(name, VERBS.keySet(), ELSEWHERE);
+    }
+
+    @Override
     Task task(String name, List<String> arguments) {
-        Entry known = find(name, VERBS, ELSEWHERE);
+        Entry known = VERBS.get(name);
+        if (known == null) {
+            throw unknown(name);
+        }
         requireArguments(arguments, known.usage(), known.minArguments(), known.maxArguments());
         requireSupport(known, "--key", key != null);
         requireSupport(known, "--dry-run", dryRun);

@@ -17,10 +17,10 @@ final class StatusVerbs {
 
     static void addTo(Map<String, Verb> all) {
         all.put("ping", new Verb("ping", 0, 0, StatusVerbs::ping));
-        all.put("status", new Verb("status", 0, 0, StatusVerbs::status));
+        all.put("status", new Verb("status [--unit <unit>]", 0, 0, StatusVerbs::status));
         all.put("await_startup", new Verb("await_startup", 0, 0, StatusVerbs::awaitStartup));
         all.put("listeners", new Verb("listeners", 0, 0, StatusVerbs::listeners));
-        all.put("memory_breakdown", new Verb("memory_breakdown", 0, 0, StatusVerbs::memory));
+        all.put("memory_breakdown", new Verb("memory_breakdown [--unit <unit>]", 0, 0, StatusVerbs::memory));
         all.put("server_version", new Verb("server_version", 0, 0, StatusVerbs::serverVersion));
         all.put("version", new Verb("version", 0, 0, StatusVerbs::version));
     }
@@ -32,6 +32,7 @@ final class StatusVerbs {
     }
 
     private static void status(CtlCommand ctl, List<String> arguments) {
+        SizeUnit unit = SizeUnit.of(ctl);
         Overview overview = Overview.of(ctl);
         JsonNode node = overview.details(ctl);
         if (ctl.asJson()) {
@@ -43,8 +44,8 @@ final class StatusVerbs {
                 .print(ctl.line(
                         "Runtime%n%nOS PID: %s%nUptime (seconds): %d%nProduct: %s %s%nRabbitMQ version: %s (the one it is"
                                 + " compatible with)%nNode name: %s%n%nData directory%n%nNode data directory: %s%n%nAlarms%n%n%s%n%n"
-                                + "Memory%n%nTotal memory used: %.4f gb%nMemory high watermark: %.4f gb%n%nFile Descriptors%n%nTotal: %d, limit:"
-                                + " %d%n%nFree Disk Space%n%nLow free disk space watermark: %.4f gb%nFree disk space: %.4f gb%n%nTotals%n%n"
+                                + "Memory%n%nTotal memory used: %s%nMemory high watermark: %s%n%nFile Descriptors%n%nTotal: %d, limit:"
+                                + " %d%n%nFree Disk Space%n%nLow free disk space watermark: %s%nFree disk space: %s%n%nTotals%n%n"
                                 + "Connection count: %d%nQueue count: %d%nVirtual host count: %d%n%nListeners%n%n%s",
                         node.path("os_pid").asText(),
                         node.path("uptime").asLong() / 1000,
@@ -54,12 +55,12 @@ final class StatusVerbs {
                         overview.node(),
                         node.path("db_dir").asText(),
                         Overview.alarms(node).isEmpty() ? "(none)" : Overview.alarms(node),
-                        gigabytes(node.path("mem_used")),
-                        gigabytes(node.path("mem_limit")),
+                        unit.format(node.path("mem_used")),
+                        unit.format(node.path("mem_limit")),
                         node.path("fd_used").asLong(),
                         node.path("fd_total").asLong(),
-                        gigabytes(node.path("disk_free_limit")),
-                        gigabytes(node.path("disk_free")),
+                        unit.format(node.path("disk_free_limit")),
+                        unit.format(node.path("disk_free")),
                         overview.document()
                                 .path("object_totals")
                                 .path("connections")
@@ -97,25 +98,27 @@ final class StatusVerbs {
     }
 
     private static void memory(CtlCommand ctl, List<String> arguments) {
+        SizeUnit unit = SizeUnit.of(ctl);
         Overview overview = Overview.of(ctl);
         JsonNode memory = ctl.client()
                 .get(ManagementClient.path("nodes", overview.node(), "memory"))
                 .path("memory");
         ctl.banner("Reporting memory breakdown on node " + overview.node() + "...");
-        double resident = memory.path("total").path("rss").asDouble();
+        JsonNode resident = memory.path("total").path("rss");
         StringBuilder text = new StringBuilder();
         for (String part : List.of("messages", "heap_used")) {
-            double bytes = memory.path(part).asDouble();
-            text.append(ctl.line("%s: %.4f gb (%.2f%%)%n", part, bytes / 1e9, 100 * bytes / resident));
+            JsonNode bytes = memory.path(part);
+            text.append(ctl.line(
+                    "%s: %s (%.2f%%)%n", part, unit.format(bytes), 100 * bytes.asDouble() / resident.asDouble()));
         }
-        text.append(ctl.line("rss: %.4f gb%n", resident / 1e9));
+        text.append(ctl.line("rss: %s%n", unit.format(resident)));
         ctl.print(memory, text.toString());
     }
 
     private static void serverVersion(CtlCommand ctl, List<String> arguments) {
         Overview overview = Overview.of(ctl);
         ctl.banner("Asking node " + overview.node() + " for its RabbitMQ version...");
-        ctl.console().print(overview.document().path("rabbitmq_version").asText() + "\n");
+        printVersion(ctl, overview.document().path("rabbitmq_version").asText());
     }
 
     /**
@@ -129,10 +132,12 @@ final class StatusVerbs {
         } catch (ManagementException e) {
             version = Options.DEFAULT_RABBITMQ_VERSION;
         }
-        ctl.console().print(version + "\n");
+        printVersion(ctl, version);
     }
 
-    private static double gigabytes(JsonNode bytes) {
-        return bytes.asLong() / 1e9;
+    private static void printVersion(CtlCommand ctl, String version) {
+        ctl.console().print(version + "\n");
+        ctl.note("This is JumpMQ, which reports that RabbitMQ version to clients and tools. 'jumpmq --version' prints"
+                + " its own version.");
     }
 }

@@ -9,18 +9,23 @@ import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.text.Suggestion;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -59,14 +64,25 @@ public abstract class VerbCommand implements Callable<Integer> {
     private static final Pattern NEEDS_NO_USER = Pattern.compile(
             "(check|await)_.*|ping|status|cluster_status|node_health_check|alarms|listeners|drain|revive");
 
+    /**
+     * The verbs that only read. Every other verb counts as a change, so that a new verb is treated with care by default:
+     * it refuses a foreign {@code --node}, and it is never suggested for a misspelt word.
+     */
+    private static final Pattern ONLY_READS = Pattern.compile("(list|check|await)_.*|(.*_)?status|alarms"
+            + "|authenticate_user|consistent_hash_exchange_ring_state|environment|export_definitions|hash_password"
+            + "|listeners|memory_breakdown|node_health_check|peek|ping|report|running|(server_)?version|stuck|tenants");
+
     /** The verbs that change metadata. Some read it first, and must not decide from a node that is behind. */
-    private static final Pattern CHANGES = Pattern.compile("(add|change|clear|delete|set|trace|update)_.*");
+    private static final Pattern CHANGES_METADATA = Pattern.compile("(add|change|clear|delete|set|trace|update)_.*");
+
+    private static final String VERB_SECTION = "verb";
 
     private final Console console;
     private final String command;
     private final PositionalParamSpec verbParameter;
     private final PositionalParamSpec argumentsParameter;
-    private List<String> subcommands = List.of();
+    private Map<String, CommandLine> subcommands = Map.of();
+    private List<OptionSpec> options = List.of();
 
     @Mixin
     private final Connect connect = new Connect();
@@ -90,12 +106,8 @@ public abstract class VerbCommand implements Callable<Integer> {
             description = "How long a verb waits for its result. Default: 300.")
     long timeoutSeconds = 300;
 
-    @Option(
-            names = {"-n", "--node"},
-            paramLabel = "NODE",
-            description =
-                    "Accepted for compatibility, but only --uri selects the node. The command fails if NODE is a different node of the cluster.")
-    private @Nullable String node;
+    @Mixin
+    private final NodeOption node = new NodeOption();
 
     @Option(
             names = {"-l", "--longnames"},
@@ -116,7 +128,7 @@ public abstract class VerbCommand implements Callable<Integer> {
                 .type(String.class)
                 .paramLabel("VERB")
                 .completionCandidates(names)
-                .preprocessor((rest, spec, parameter, info) -> endSubcommands(spec))
+                .preprocessor((rest, spec, parameter, info) -> beginVerb(rest.peek(), spec))
                 .description("The verb to run.")
                 .build();
         this.argumentsParameter = PositionalParamSpec.builder()
@@ -132,20 +144,36 @@ public abstract class VerbCommand implements Callable<Integer> {
     @Spec
     final void addParameters(CommandSpec spec) {
         spec.addPositional(verbParameter).addPositional(argumentsParameter);
+        options = spec.options();
     }
 
-    /**
-     * Stops the parser from recognizing subcommands once it has read a verb. After a verb, a word such as 'set' is an
-     * argument, for example a queue's name.
-     */
-    private boolean endSubcommands(CommandSpec spec) {
-        subcommands = List.copyOf(spec.subcommands().keySet());
-        subcommands.forEach(spec::removeSubcommand);
+    /** Adapts the parser to the verb that it has just read. */
+    private boolean beginVerb(String verb, CommandSpec spec) {
+        // After a verb, a word such as 'set' is an argument, for example a queue's name.
+        subcommands = new LinkedHashMap<>(spec.subcommands());
+        subcommands.keySet().forEach(spec::removeSubcommand);
+        Optional<String> help = new VerbHelp(command, verbs()).of(verb, options);
+        if (help.isPresent()) {
+            spec.usageMessage()
+                    .sectionKeys(List.of(VERB_SECTION))
+                    .sectionMap(Map.of(VERB_SECTION, unused -> help.get()));
+        } else if (!verb.equals("help")) {
+            // The error must name the verb, and not one of the options that it has in RabbitMQ.
+            spec.parser().unmatchedOptionsArePositionalParams(true);
+        }
         return false;
+    }
+
+    /** Whether a verb of {@code ctl} or {@code queues} leaves the broker as it is. */
+    public static boolean onlyReads(String verb) {
+        return ONLY_READS.matcher(verb).matches();
     }
 
     /** The usage of each supported verb, in alphabetical order, with a sentence that describes it. */
     public abstract Map<String, String> verbs();
+
+    /** The error for a word that is not one of the {@link #verbs}. */
+    abstract CtlException unknown(String name);
 
     /** Finds a verb and checks the number of its arguments. */
     abstract Task task(String name, List<String> arguments);
@@ -154,17 +182,22 @@ public abstract class VerbCommand implements Callable<Integer> {
     public final Integer call() throws InterruptedException {
         try {
             String verb = verbParameter.getValue();
+            List<String> arguments = Objects.requireNonNullElse(argumentsParameter.getValue(), List.of());
             if (verb == null || verb.equals("help")) {
-                console.print(help());
+                console.print(help(arguments));
                 return verb == null ? CtlException.USAGE : 0;
             }
-            Task task = task(verb, Objects.requireNonNullElse(argumentsParameter.getValue(), List.of()));
+            Task task = task(verb, arguments);
             style = chosenStyle();
             if (NEEDS_NO_USER.matcher(verb).matches()) {
                 connect.preferLocalLogin();
             }
-            requireNoOtherNode();
-            if (CHANGES.matcher(verb).matches()) {
+            if (onlyReads(verb)) {
+                node.checkBeforeReading(this::client, console);
+            } else {
+                node.checkBeforeChange(client(), isGiven("--uri"), System.getenv());
+            }
+            if (CHANGES_METADATA.matcher(verb).matches()) {
                 client().beforeChange();
             }
             task.run();
@@ -187,24 +220,31 @@ public abstract class VerbCommand implements Callable<Integer> {
         }
     }
 
-    private String help() {
-        StringBuilder text = new StringBuilder("Usage: " + command + " [OPTIONS] VERB [ARGUMENTS]\n\n");
-        verbs().forEach((usage, summary) -> text.append("  " + usage + "\n      " + summary + "\n"));
-        return text.append("\n'" + command + " --help' lists the options"
-                        + (subcommands.isEmpty() ? "" : ", and the commands " + String.join(", ", subcommands)) + ".\n")
-                .toString();
+    private String help(List<String> arguments) {
+        VerbHelp help = new VerbHelp(command, verbs());
+        if (arguments.isEmpty()) {
+            return help.ofAll(subcommands.keySet());
+        }
+        String name = arguments.get(0);
+        return help.of(name, options)
+                .or(() -> Optional.ofNullable(subcommands.get(name)).map(found -> found.getUsageMessage(Ansi.OFF)))
+                .orElseThrow(() -> unknown(name));
     }
 
-    /** Finds a verb. {@code elsewhere} has the commands to suggest for words that users try here by mistake. */
-    <V> V find(String name, Map<String, V> verbs, Map<String, String> elsewhere) {
-        V known = verbs.get(name);
-        if (known == null) {
-            throw new CtlException(
-                    CtlException.USAGE,
-                    "Command '" + name + "' not found" + Suggestion.of(name, verbs.keySet(), elsewhere) + " ('"
-                            + command + " help' lists the verbs)");
-        }
-        return known;
+    /** The error for an unknown verb. {@code elsewhere} has the commands for words that users try here by mistake. */
+    CtlException notFound(String name, Set<String> names, Map<String, String> elsewhere) {
+        return new CtlException(
+                CtlException.USAGE,
+                "Command '" + name + "' not found"
+                        + Suggestion.of(name, names, elsewhere, word -> onlyReads(word) || elsewhere.containsKey(word))
+                        + " ('" + command + " help' lists the verbs)");
+    }
+
+    /** Whether the command line has this option. */
+    boolean isGiven(String name) {
+        return options.stream()
+                .anyMatch(option -> option.longestName().equals(name)
+                        && !option.originalStringValues().isEmpty());
     }
 
     static void requireArguments(List<String> arguments, String usage, int min, int max) {
@@ -212,28 +252,6 @@ public abstract class VerbCommand implements Callable<Integer> {
             throw CtlException.usage("not enough arguments. Usage: " + usage);
         } else if (arguments.size() > max) {
             throw CtlException.usage("too many arguments. Usage: " + usage);
-        }
-    }
-
-    /**
-     * Refuses {@code --node} if it names a cluster node other than the one that answers. That option does not select
-     * the node here, so a script written for RabbitMQ could otherwise drain or stop the wrong one.
-     */
-    private void requireNoOtherNode() {
-        if (node == null) {
-            return;
-        }
-        JsonNode cluster;
-        try {
-            cluster = client().get(ManagementClient.path("cluster"));
-        } catch (ManagementException e) {
-            return; // Skip the check. The verb waits for the broker, starts it, or reports the failure itself.
-        }
-        String asked = cluster.path("node").asText();
-        if (!node.equals(asked)
-                && cluster.path("nodes").findValuesAsText("name").contains(node)) {
-            throw CtlException.usage(
-                    "--uri points to node " + asked + ", not to " + node + "; set --uri to the HTTP API of " + node);
         }
     }
 
@@ -319,6 +337,13 @@ public abstract class VerbCommand implements Callable<Integer> {
     void banner(String text) {
         if (output.hasBanners() && style != Style.json && style != Style.csv) {
             console.print(text + "\n");
+        }
+    }
+
+    /** Prints an explanation on standard error, where it does not disturb a script, unless banners are omitted. */
+    void note(String text) {
+        if (output.hasBanners()) {
+            console.printError(text);
         }
     }
 

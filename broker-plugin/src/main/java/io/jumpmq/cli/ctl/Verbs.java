@@ -1,7 +1,6 @@
 package io.jumpmq.cli.ctl;
 
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.ResourceBundle;
@@ -9,10 +8,6 @@ import java.util.TreeMap;
 
 /** All verbs, by name. */
 final class Verbs {
-    private static final int ANY_NUMBER = 64;
-    private static final List<String> UNSUPPORTED =
-            List.of("stop", "reset", "force_reset", "eval", "shutdown", "sync_queue");
-
     static final Map<String, Verb> ALL = all();
 
     private Verbs() {}
@@ -35,31 +30,14 @@ final class Verbs {
         CheckVerbs.addTo(all);
         ClusterVerbs.addTo(all);
         ParameterVerbs.addTo(all);
-        for (String verb : UNSUPPORTED) {
-            all.put(verb, new Verb(verb, 0, ANY_NUMBER, (ctl, args) -> {
-                throw new CtlException(
-                        CtlException.SOFTWARE, "Error:\n'" + verb + "' is not supported by JumpMQ" + instead(verb));
-            }));
-        }
         return all;
     }
 
-    private static String instead(String verb) {
-        return switch (verb) {
-            case "stop", "shutdown" -> ": stop the process with SIGTERM";
-            default -> "";
-        };
-    }
-
-    /** The usage of each supported verb, with its sentence from summaries.properties. */
+    /** The usage of each verb, with its sentence from summaries.properties. */
     static Map<String, String> summaries() {
         ResourceBundle sentences = ResourceBundle.getBundle("io.jumpmq.cli.ctl.summaries", Locale.ROOT);
         Map<String, String> summaries = new LinkedHashMap<>();
-        ALL.forEach((name, verb) -> {
-            if (!UNSUPPORTED.contains(name)) {
-                summaries.put(verb.usage(), sentences.getString(name));
-            }
-        });
+        ALL.forEach((name, verb) -> summaries.put(verb.usage(), sentences.getString(name)));
         return summaries;
     }
 }

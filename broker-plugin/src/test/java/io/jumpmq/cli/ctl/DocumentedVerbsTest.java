@@ -2,17 +2,10 @@ package io.jumpmq.cli.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.cli.JumpMqCommand;
-import io.jumpmq.cli.common.Console;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -23,22 +16,8 @@ import org.junit.jupiter.api.Test;
  */
 class DocumentedVerbsTest {
     private static final Path ROOT = Path.of("..");
-    private static final String LIST = "Verbs of `rabbitmqctl` that mean nothing here";
+    private static final String LIST = "Verbs of `rabbitmqctl` that JumpMQ does not have";
     private static final Pattern USED = Pattern.compile("jumpmq ctl (?:--[a-z]+ \\S+ )*([a-z_]{3,})");
-
-    /** Whether the verb reports that it does not apply to JumpMQ. No broker is running. */
-    private static boolean isMeaningless(String verb) {
-        StringWriter err = new StringWriter();
-        Console console = new Console(
-                new ByteArrayInputStream(new byte[0]),
-                new ByteArrayOutputStream(),
-                new PrintWriter(err, true),
-                false,
-                false);
-        String[] line = {"ctl", verb, "--uri", "http://127.0.0.1:1", "--timeout", "0"};
-        JumpMqCommand.run(console, Map.of("ctl", () -> new CtlCommand(console)), line);
-        return err.toString().contains("is not supported by JumpMQ");
-    }
 
     @Test
     void theCompatibilityPageListsTheVerbsThatDoNotApply() throws IOException {
@@ -51,10 +30,7 @@ class DocumentedVerbsTest {
                 .results()
                 .map(match -> match.group(1))
                 .toList();
-        assertThat(listed)
-                .containsExactlyInAnyOrderElementsOf(Verbs.ALL.keySet().stream()
-                        .filter(DocumentedVerbsTest::isMeaningless)
-                        .toList());
+        assertThat(listed).containsExactlyInAnyOrderElementsOf(UnsupportedVerbs.ADVICE.keySet());
     }
 
     @Test
