@@ -135,7 +135,7 @@ final class ConfigCheck {
         JumpMq.Builder trial = ServerCommand.newBroker(settings).port(-1).threads(1);
         List<Path> files = DefinitionFiles.of(settings);
         long unreadable = files.stream()
-                .filter(file -> !passes(() -> trial.definitions(DefinitionFiles.read(file))))
+                .filter(file -> !passes(() -> trial.definitions.add(DefinitionFiles.read(file))))
                 .count();
         if (unreadable > 0) {
             trial.definitions.clear(); // Import none: a readable file may depend on an unreadable one.

@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
+import io.jumpmq.management.definitions.DefinitionFile;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
@@ -51,11 +52,11 @@ final class DefinitionFiles {
      *
      * @throws IllegalArgumentException naming the file, if it cannot be read or is not a JSON object
      */
-    static byte[] read(Path file) {
+    static DefinitionFile read(Path file) {
         try {
             byte[] content = Files.readAllBytes(file);
             Definitions.parse(content);
-            return content;
+            return new DefinitionFile(file.toString(), content);
         } catch (IOException e) {
             throw unreadable(file, e);
         } catch (IllegalArgumentException e) {

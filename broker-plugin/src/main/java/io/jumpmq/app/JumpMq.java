@@ -16,6 +16,7 @@ import io.jumpmq.cli.http.LocalLoginFiles;
 import io.jumpmq.config.Options;
 import io.jumpmq.config.Settings;
 import io.jumpmq.management.Cors;
+import io.jumpmq.management.definitions.DefinitionFile;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.Node;
@@ -179,7 +180,7 @@ public final class JumpMq implements AutoCloseable {
         boolean keepsAlive = true;
         boolean shovelsConnect = true;
         boolean skipsUnchangedDefinitions;
-        final List<byte[]> definitions = new ArrayList<>();
+        final List<DefinitionFile> definitions = new ArrayList<>();
 
         @Nullable ClusterSettings cluster;
 
@@ -458,7 +459,7 @@ public final class JumpMq implements AutoCloseable {
          * both users and virtual hosts, it does not get the builder's virtual host either.
          */
         public Builder definitions(byte[] json) {
-            definitions.add(json.clone());
+            definitions.add(new DefinitionFile("definitions #" + (definitions.size() + 1), json.clone()));
             return this;
         }
 
@@ -543,7 +544,7 @@ public final class JumpMq implements AutoCloseable {
          */
         List<Command> firstCommands() {
             Set<String> brought = new HashSet<>();
-            definitions.forEach(json -> brought.addAll(Definitions.sections(json)));
+            definitions.forEach(file -> brought.addAll(Definitions.sections(file.content())));
             boolean needsUsers = !brought.contains(Definitions.USERS);
             List<Command> commands = new ArrayList<>();
             if (needsUsers || !brought.contains(Definitions.VHOSTS)) {

@@ -63,6 +63,7 @@ final class RunningBroker implements AutoCloseable {
     private final AlarmLog alarms;
     private final Watchdog watchdog;
     private final Shovels shovels;
+    private final StartupImport startupImport;
 
     RunningBroker(
             JumpMq.Builder settings,
@@ -103,6 +104,7 @@ final class RunningBroker implements AutoCloseable {
                 new ServerProperties(node)::current,
                 node.connections());
         this.shovels = ShovelWiring.attach(settings, node, authenticator);
+        this.startupImport = new StartupImport(node, cluster, settings);
         node.availability().listen(new Serving());
     }
 
@@ -135,7 +137,8 @@ final class RunningBroker implements AutoCloseable {
                     BrokerRecovery.recover(settings, plugins, listening, guard, defect, report, starting);
             try {
                 broker.begin(defect, report);
-                broker.importDefinitions(settings, report);
+                report.at("importing definitions");
+                broker.startupImport.start();
                 starting.stop();
                 broker.open(settings, wanted, report);
             } catch (IOException | RuntimeException | Error e) {
@@ -169,17 +172,6 @@ final class RunningBroker implements AutoCloseable {
             node.broker().commands().releaseEarlierIncarnations().join();
         } catch (CompletionException e) {
             throw new IOException("cannot write to the catalog at startup: " + e.getMessage(), e);
-        }
-    }
-
-    private void importDefinitions(JumpMq.Builder settings, StartReport report) {
-        StartupImport startup = new StartupImport(
-                node, List.copyOf(settings.definitions), settings.skipsUnchangedDefinitions, settings.clusterName);
-        if (cluster == null || cluster.caughtUp().isDone()) {
-            report.at("importing definitions");
-            startup.apply();
-        } else {
-            startup.applyAfter(cluster.caughtUp());
         }
     }
 
@@ -260,6 +252,7 @@ final class RunningBroker implements AutoCloseable {
     /** Stops the broker, or gives up if it is stuck; see {@link Watchdog#stop}. */
     @Override
     public void close() {
+        startupImport.close();
         watchdog.stop(this::stopInOrder);
     }
 

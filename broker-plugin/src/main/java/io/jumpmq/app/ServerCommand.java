@@ -200,6 +200,7 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     private static int refuse(String reason) {
+        LogSettings.errorInFile("The node cannot start: " + reason);
         LogSettings.flush();
         System.err.println("jumpmq: " + InertWriter.escape(reason).replace("\n", "\njumpmq: "));
         return REFUSED;
@@ -278,7 +279,7 @@ final class ServerCommand implements Callable<Integer> {
                         Set.copyOf(settings.members(Options.CORS_ORIGINS).values()),
                         settings.get(Options.CORS_MAX_AGE)))
                 .httpPaths(httpPaths(settings));
-        DefinitionFiles.of(settings).forEach(file -> builder.definitions(DefinitionFiles.read(file)));
+        DefinitionFiles.of(settings).forEach(file -> builder.definitions.add(DefinitionFiles.read(file)));
         builder.skipsUnchangedDefinitions = settings.get(Options.DEFINITIONS_SKIP);
         settings.warnings().forEach(LOG::warn);
         settings.ignored().forEach(key -> LOG.info("{} has no effect in JumpMQ and is ignored", key));

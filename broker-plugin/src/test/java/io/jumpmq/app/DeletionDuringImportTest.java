@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.jumpmq.management.Api;
+import io.jumpmq.management.definitions.DefinitionFile;
 import io.jumpmq.management.definitions.Definitions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,14 +16,14 @@ import org.slf4j.LoggerFactory;
 
 /** While a node imports {@code load_definitions}, the clients of its cluster keep working. */
 class DeletionDuringImportTest {
-    private static final byte[] QUEUES = """
+    private static final DefinitionFile QUEUES = new DefinitionFile("queues.json", """
             {"queues": [{"vhost": "/", "name": "deleted"}, {"vhost": "/", "name": "other"}]}
-            """.getBytes(UTF_8);
+            """.getBytes(UTF_8));
 
-    private static final byte[] BINDINGS = """
+    private static final DefinitionFile BINDINGS = new DefinitionFile("bindings.json", """
             {"bindings": [{"vhost": "/", "source": "amq.fanout", "destination": "deleted"},
                           {"vhost": "/", "source": "amq.fanout", "destination": "other"}]}
-            """.getBytes(UTF_8);
+            """.getBytes(UTF_8));
 
     /** The import logs each file's summary on its own thread, before it begins the next file. */
     private static void loadWithDeletionAfterFirstFile(Definitions definitions, Api client) {

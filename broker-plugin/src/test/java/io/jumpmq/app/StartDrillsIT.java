@@ -53,6 +53,9 @@ class StartDrillsIT extends DrillScenario {
         NodeProcess other = add("alone").startAlone().awaitReady();
         assertThat(awaitRefusal(node.startWith(options), "another JumpMQ uses the directory"))
                 .contains("stop it");
+        assertThat(folder.resolve("file.log"))
+                .content()
+                .containsPattern("ERROR.*The node cannot start: .*another JumpMQ uses the directory");
         other.stop();
 
         finishAt(node.startWith(options));

@@ -72,7 +72,10 @@ class EditedDefinitionsTest extends BrokerScene {
         String earlier = api.get("definitions/%2F").text();
         join("x", "b");
         restartWith(earlier);
-        assertThat(problems(KIND).get(0).path("command").asText()).isEqualTo("jumpmq ring set x b=0");
+        assertThat(problems(KIND)).singleElement().satisfies(row -> {
+            assertThat(row.path("severity").asText()).isEqualTo("info");
+            assertThat(row.path("cause").asText()).contains("queue 'b' is on its ring");
+        });
         run("ring set x b=0 --yes");
         assertThat(problems(KIND)).isEmpty();
     }

@@ -3,7 +3,6 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.security.NamePattern;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,7 +11,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.PatternSyntaxException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,12 +141,6 @@ public record Policy(
                         || RingSettings.KEYS.contains(key)
                         || (!operator && key.equals(ALTERNATE_EXCHANGE))
                 : !operator || setting.rule().isForOperators();
-    }
-
-    /** The keys that a user's or an operator's policy may have. */
-    public static Stream<String> keys() {
-        return Stream.of(QueueSetting.policyKeys(), IGNORED, RingSettings.KEYS, List.of(ALTERNATE_EXCHANGE))
-                .flatMap(Collection::stream);
     }
 
     private static Map<String, Object> stored(Map<String, Object> declared) {

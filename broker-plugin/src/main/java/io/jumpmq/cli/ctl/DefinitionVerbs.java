@@ -31,7 +31,11 @@ final class DefinitionVerbs {
                 new Verb("export_definitions <file | ->", 1, 1, DefinitionVerbs::exportDefinitions));
         all.put(
                 "import_definitions",
-                new Verb("import_definitions <file | ->", 0, 1, DefinitionVerbs::importDefinitions));
+                new Verb(
+                        "import_definitions [--skip-if-unchanged] <file | ->",
+                        0,
+                        1,
+                        DefinitionVerbs::importDefinitions));
     }
 
     private static void exportDefinitions(CtlCommand ctl, List<String> arguments) {
@@ -54,6 +58,9 @@ final class DefinitionVerbs {
         RawValue definitions = read(ctl, file);
         ctl.banner("Importing definitions in JSON from " + (file.equals("-") ? "standard input" : "a file") + " ...");
         JsonNode report = send(ctl, definitions);
+        if (ctl.skipIfUnchanged && !report.has("unchanged")) {
+            ctl.console().printError("Warning: this broker ignores --skip-if-unchanged, and has imported the file");
+        }
         if (report.isMissingNode()) { // RabbitMQ and earlier releases do not report what they skipped.
             ctl.say(STARTED);
             return;
@@ -75,8 +82,9 @@ final class DefinitionVerbs {
      * knows whether to retry.
      */
     private static JsonNode send(CtlCommand ctl, RawValue definitions) {
+        String query = "?report=true" + (ctl.skipIfUnchanged ? "&skip_if_unchanged=true" : "");
         try {
-            return ctl.client().post(ManagementClient.path("definitions") + "?report=true", definitions);
+            return ctl.client().post(ManagementClient.path("definitions") + query, definitions);
         } catch (ManagementException e) {
             if (e.status() == HTTP_BAD_REQUEST || e.status() == HTTP_ENTITY_TOO_LARGE) {
                 throw new CtlException(CtlException.DATA, "Error:\n" + e.getMessage());

@@ -2,30 +2,25 @@ package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.Needs;
 import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.management.api.rings.RingDocuments;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.node.KeptObjects;
-import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -49,9 +44,21 @@ final class DefinitionDifferences {
                 Optional.ofNullable(vhost.exchange(wanted.name())).flatMap(exchange -> compare(wanted, exchange));
     }
 
-    /** Finds what would keep a ring from being restored: another hash, or a destination that the file lacks. */
+    /** Finds out whether a ring hashes differently. {@link RingInFiles} compares its destinations. */
     static KeptObjects.Comparison of(String exchange, RingDocuments.Contents wanted) {
         return vhost -> Optional.ofNullable(vhost.exchange(exchange)).flatMap(ring -> compare(wanted, ring));
+    }
+
+    /** The row for a policy that a start has skipped. Only another file ends it. */
+    static KeptObjects.Comparison ofSkippedPolicy(ImportElement policy) {
+        String cause = "The " + policy.item().description() + " in load_definitions was skipped, so none of its keys"
+                + " applies: " + policy.skipReason() + ".";
+        String verb = policy.section() == DefinitionSection.POLICIES ? "list_policies" : "list_operator_policies";
+        return vhost -> Optional.of(new Problem("vhost", vhost.name(), vhost.name())
+                .is(ProblemKind.DEFINITION_DIFFERS, true, null, cause)
+                .next(
+                        "Remove those keys or the whole policy from the file, and restart the node.",
+                        new NextCommand("ctl " + verb, vhost.name())));
     }
 
     /** Says which arguments of an accepted declaration have not reached the queue, because it already existed. */
@@ -86,7 +93,7 @@ final class DefinitionDifferences {
         return removing(vhost, exchange, queues).toString();
     }
 
-    private static NextCommand removing(String vhost, String exchange, List<String> queues) {
+    static NextCommand removing(String vhost, String exchange, List<String> queues) {
         Stream<String> weights = queues.stream().map(queue -> queue + "=0");
         return new NextCommand(
                 queues.isEmpty() ? "ring show" : "ring set",
@@ -107,12 +114,12 @@ final class DefinitionDifferences {
                                 .isEmpty());
         arguments.forEach(one -> differences.add(one.describe()));
         if (isOutdated) {
-            return problem("queue", queue.vhost(), queue.name(), differences)
+            return problem("queue", queue.vhost(), queue.name(), differences, false)
                     .map(problem -> problem.next(
                             "The file has the arguments from before the queue was changed. Give the file the present ones, and restart the node.",
                             new NextCommand("ctl list_queues", queue.vhost(), "name", "arguments")));
         }
-        return problem("queue", queue.vhost(), queue.name(), differences)
+        return problem("queue", queue.vhost(), queue.name(), differences, true)
                 .map(problem -> inPlace
                         ? problem.next(
                                 "Change the queue in place." + OR_EDIT,
@@ -175,7 +182,7 @@ final class DefinitionDifferences {
 
     private static Optional<Map<String, @Nullable Object>> replacement(
             ExchangeRecord exchange, List<String> differences) {
-        return problem("exchange", exchange.vhost(), exchange.name(), differences)
+        return problem("exchange", exchange.vhost(), exchange.name(), differences, true)
                 .map(problem -> problem.next(
                         "An exchange cannot be changed in place: note its bindings, stop its publishers, delete it on its page, and restart the node."
                                 + OR_EDIT,
@@ -191,32 +198,7 @@ final class DefinitionDifferences {
         List<String> differences = new ArrayList<>();
         add(differences, "its ring's algorithm", wanted.array().algorithm(), ring.algorithm());
         add(differences, "its ring's seed", wanted.seed(), ring.seed());
-        if (!differences.isEmpty()) {
-            return replacement(exchange, differences);
-        }
-        List<Destination> others = othersOn(ring, wanted.array());
-        others.forEach(other -> differences.add(
-                Documents.kind(other) + " '" + other.name() + "' is on its ring, and not in the file's"));
-        List<String> queues = others.stream()
-                .filter(Destination::isQueue)
-                .map(Destination::name)
-                .toList();
-        return problem("exchange", exchange.vhost(), exchange.name(), differences)
-                .map(problem -> problem.with("exchange", exchange.name())
-                        .next(
-                                "To keep the ring as it is, export the definitions into the file again, and restart the node."
-                                        + " Otherwise take those destinations off the ring, which moves keys.",
-                                removing(exchange.vhost(), exchange.name(), queues)));
-    }
-
-    /** The destinations of a ring that another ring lacks. */
-    private static List<Destination> othersOn(RingState<RingMember> ring, Command.RingArray other) {
-        Set<List<Object>> wanted = new HashSet<>();
-        other.runs().forEach(run -> wanted.add(List.of(run.kind(), run.destination())));
-        return ring.weights().keySet().stream()
-                .map(RingMember::destination)
-                .filter(destination -> !wanted.contains(List.of(DestinationKind.of(destination), destination.name())))
-                .toList();
+        return replacement(exchange, differences);
     }
 
     private static void add(List<String> differences, String property, Object wanted, Object current) {
@@ -230,10 +212,13 @@ final class DefinitionDifferences {
                 + (differences.size() > MAX_LISTED ? "; and " + (differences.size() - MAX_LISTED) + " more" : "");
     }
 
-    private static Optional<Problem> problem(String type, String vhost, String name, List<String> differences) {
+    /** @param isWarning false if the object may have been changed on purpose, so that the file is merely out of date */
+    static Optional<Problem> problem(
+            String type, String vhost, String name, List<String> differences, boolean isWarning) {
         String cause = "It differs from load_definitions, and was kept: " + listed(differences) + ".";
         return differences.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, null, cause));
+                : Optional.of(
+                        new Problem(type, vhost, name).is(ProblemKind.DEFINITION_DIFFERS, isWarning, null, cause));
     }
 }

@@ -70,7 +70,7 @@ final class DefinitionExport {
             all.put(
                     "global_parameters",
                     GlobalParameterResources.documents(catalog).stream()
-                            .filter(parameter -> !DefinitionsHash.PARAMETER.equals(parameter.get("name")))
+                            .filter(parameter -> !DefinitionsHash.isParameter(String.valueOf(parameter.get("name"))))
                             .toList());
             describe(all, catalog, vhosts);
             return all;

@@ -61,7 +61,7 @@ final class DefinitionImport {
         ExportedBuffers buffers = plan.isJumpMqExport() ? ExportedBuffers.in(document) : ExportedBuffers.NONE;
         this.vhosts = new VhostImport(plan);
         this.policies = new PolicyImport(plan);
-        this.shovels = new ShovelImport(plan, document, vhosts);
+        this.shovels = new ShovelImport(plan, vhosts);
         this.queues = new QueueImport(plan, vhosts, policies, buffers);
         this.rings = new RingImport(plan, document, changed);
         this.exchanges = new ExchangeImport(plan, rings, buffers);
@@ -84,7 +84,11 @@ final class DefinitionImport {
         vhosts.compareWithExported(document);
         vhosts.compareWithParameter(document);
         plan.carryOut(plan.isStartup() ? Authors.STARTUP : user);
-        plan.report().log();
+        if (plan.applies()) {
+            plan.report().log();
+        } else {
+            plan.report().logRemarks();
+        }
         return plan.report();
     }
 
@@ -116,10 +120,18 @@ final class DefinitionImport {
             element.section().requireFields(element.fields());
             add(element, element.fields(), user);
         } catch (HttpError e) {
-            throw element.refusal(e.reason());
+            refuse(element, e.reason());
         } catch (AmqpException e) {
-            throw element.refusal(String.valueOf(e.getMessage()));
+            refuse(element, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** A file that is only compared stops no node: an earlier start has accepted it, perhaps with an earlier release. */
+    private void refuse(ImportElement element, String reason) {
+        if (plan.applies()) {
+            throw element.refusal(reason);
+        }
+        element.skip(reason);
     }
 
     private void add(ImportElement element, Fields fields, String user) {
@@ -157,7 +169,7 @@ final class DefinitionImport {
      */
     private void addGlobalParameter(ImportElement element, Fields fields) {
         String name = fields.requiredText("name");
-        if (name.equals(DefinitionsHash.PARAMETER)) {
+        if (DefinitionsHash.isParameter(name)) {
             return;
         } else if (!name.startsWith("internal") || plan.isJumpMqExport()) {
             element.add(GlobalParameterResources.command(name, fields.node().path("value")));

@@ -37,7 +37,7 @@ public final class DefinitionResources {
      * import's report.
      */
     private Answer load(Call call, @Nullable String into) {
-        ImportReport report = definitions.load(call.body(), into, call.user().name());
+        ImportReport report = definitions.load(call.body(), into, call.user().name(), call.asks("skip_if_unchanged"));
         boolean reports = report.hasRemarks() || call.asks("report");
         try {
             call.awaitAllIfAsked();

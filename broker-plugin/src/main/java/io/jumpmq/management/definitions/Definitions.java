@@ -2,6 +2,7 @@ package io.jumpmq.management.definitions;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
@@ -74,49 +75,74 @@ public final class Definitions {
     }
 
     /**
-     * Imports the files of {@code load_definitions} in their order. An existing object that differs from a file is kept,
-     * and listed as a problem. The log says what was imported and what was skipped.
+     * Imports the files of {@code load_definitions} in their order, and then {@linkplain FileComparison compares} them
+     * with the catalog. The log says what was imported and what was skipped.
      *
-     * @param skipsUnchanged whether to import nothing if the cluster has last imported the same files
+     * @param skipsUnchanged whether only to compare the files if the cluster has last imported the same ones
      * @throws IllegalArgumentException if a file is invalid; the message names the element, and that file has changed
      *     nothing
+     * @throws HttpError if the cluster {@linkplain HttpError#lacksQuorum lacks a quorum}; it is safe to load the files again
      */
-    public void load(List<byte[]> files, boolean skipsUnchanged) {
-        if (!skipsUnchanged) {
-            loadEach(files, false);
-            return;
+    public void load(List<DefinitionFile> files, boolean skipsUnchanged) {
+        DefinitionsHash hash = DefinitionsHash.ofStart(files);
+        boolean applies = !skipsUnchanged || !hash.isStoredIn(node.broker().catalog());
+        List<JsonNode> documents =
+                files.stream().map(file -> parse(file.content())).toList();
+        StartupFiles startup = new StartupFiles(documents, new FileComparison(skipsUnchanged), applies);
+        for (int i = 0; i < files.size(); i++) {
+            load(files.get(i).name(), documents.get(i), startup);
         }
-        DefinitionsHash hash = DefinitionsHash.of(files);
-        if (hash.isStoredIn(node.broker().catalog())) {
+        if (skipsUnchanged && applies) {
+            store(hash);
+        }
+        startup.comparison().conclude(node);
+        if (!applies) {
             LOG.info(
                     "Definitions: not imported, because they are unchanged and definitions.skip_if_unchanged is set. {}",
                     DefinitionsHash.HOW_TO_IMPORT_AGAIN);
-        } else {
-            loadEach(files, true);
-            node.broker().commands().administer(List.of(hash.store())).join();
         }
     }
 
-    private void loadEach(List<byte[]> files, boolean skipsUnchanged) {
-        List<JsonNode> documents = files.stream().map(Definitions::parse).toList();
-        StartupFiles startup = new StartupFiles(documents, skipsUnchanged);
+    private void load(String file, JsonNode document, StartupFiles startup) {
+        LOG.info("Reading definitions from {}", file);
+        startup.begin(file, document);
         try {
-            for (JsonNode document : documents) {
-                startup.begin(document);
-                load(new Fields(document), null, startup, "");
-            }
+            load(new Fields(document), null, startup, "");
         } catch (HttpError e) {
-            throw new IllegalArgumentException("definitions: " + e.reason(), e);
+            throw e.lacksQuorum()
+                    ? e
+                    : new IllegalArgumentException("definitions: " + e.reason() + " (in " + file + ")", e);
         }
+    }
+
+    private void store(DefinitionsHash hash) {
+        Call.await(node.broker().commands().administer(List.of(hash.store())));
     }
 
     /**
      * Imports a request's body. Imports run one at a time, so only one parsed file is in memory.
      *
      * @param into the virtual host that receives all elements; null to import into the whole broker
+     * @param skipsUnchanged whether to import nothing if the last such request has imported the same body completely
      * @throws HttpError if the body is invalid; nothing has changed then
      */
-    synchronized ImportReport load(byte[] body, @Nullable String into, String user) {
+    synchronized ImportReport load(byte[] body, @Nullable String into, String user, boolean skipsUnchanged) {
+        if (!skipsUnchanged) {
+            return load(body, into, user);
+        }
+        DefinitionsHash hash = DefinitionsHash.ofRequest(body, into);
+        if (hash.isStoredIn(node.broker().catalog())) {
+            ImportReport report = ImportReport.ofUnchangedFile();
+            report.log();
+            return report;
+        }
+        ImportReport report = load(body, into, user);
+        // An incomplete import must be reported again, and must not leave an earlier file's hash either.
+        store(report.isComplete() ? hash : hash.ofNoFile());
+        return report;
+    }
+
+    private ImportReport load(byte[] body, @Nullable String into, String user) {
         JsonNode document;
         try {
             document = parse(body);

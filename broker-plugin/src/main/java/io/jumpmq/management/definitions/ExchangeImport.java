@@ -22,6 +22,12 @@ import java.util.concurrent.CompletionException;
 /** Imports exchanges and their bindings. {@link RingImport} adds what is particular to rings. */
 final class ExchangeImport {
     private static final String KEY = "routing_key";
+    private static final String MODULUS = "x-modulus-hash";
+    private static final String MODULUS_ORDER =
+            "most keys may get another queue than on RabbitMQ, because JumpMQ numbers the"
+                    + " queues in the order of the file's bindings. RabbitMQ 4.3 numbers them by name, and earlier releases in the"
+                    + " order in which they were bound. Unless the file has that order, delete the exchange, reorder its"
+                    + " bindings, and import the file again";
 
     private final ImportPlan plan;
     private final RingImport rings;
@@ -74,6 +80,9 @@ final class ExchangeImport {
         Command.DeclareExchange declare =
                 routingType.equals(ConsistentHashExchange.NAME) ? rings.declaration(element, given) : given;
         element.warn(IgnoredSettings.ofExchange(type, routingType, declare.arguments()));
+        if (existing == null && routingType.equals(MODULUS) && plan.isRabbitMqExport() && plan.applies()) {
+            element.warn(MODULUS_ORDER);
+        }
         element.add(declare, exchange);
         element.warnAfterwards(now -> DefinitionDifferences.warning(declare, now));
     }
@@ -113,6 +122,10 @@ final class ExchangeImport {
                 && buffers.hasShovel(destination.name())) {
             return; // The shovel binds its buffer.
         }
+        boolean isRing = rings.isRing(source);
+        if (isRing) {
+            plan.comparison().ifPresent(files -> files.addBinding(source, destination));
+        }
         if (plan.isSkipped(source)) {
             element.skip("its source was skipped");
         } else if (retyped.contains(source)) {
@@ -121,7 +134,6 @@ final class ExchangeImport {
             element.skip("its destination was skipped");
         } else {
             element.refersTo(List.of(source, destination));
-            boolean isRing = rings.isRing(source);
             Command.Bind bind = new Command.Bind(
                     element.vhost(),
                     source.name(),

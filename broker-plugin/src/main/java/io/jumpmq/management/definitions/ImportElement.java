@@ -39,7 +39,7 @@ final class ImportElement {
     /** Whether a node's start has found or declared all objects that it refers to. Clients of other nodes may delete them. */
     private boolean expectsItsObjects;
 
-    private boolean isSkipped;
+    private @Nullable String skipReason;
 
     ImportElement(ImportPlan plan, DefinitionSection section, int index, Fields fields) {
         this.plan = plan;
@@ -80,7 +80,11 @@ final class ImportElement {
     }
 
     boolean isSkipped() {
-        return isSkipped;
+        return skipReason != null;
+    }
+
+    @Nullable String skipReason() {
+        return skipReason;
     }
 
     String vhost() {
@@ -125,6 +129,9 @@ final class ImportElement {
         ImportElement earlier = plan.add(this, identity);
         if (earlier != null && section.overwrites() && !command.equals(earlier.definition)) {
             earlier.warn("a later element of the file replaces it: " + place);
+        }
+        if (section.overwrites() && section != DefinitionSection.RINGS) {
+            plan.comparison().ifPresent(files -> files.addOverwriting(identity, this, command));
         }
         fields.node()
                 .fieldNames()
@@ -174,31 +181,21 @@ final class ImportElement {
         return true;
     }
 
-    /** At startup, skips it and lists a problem if an existing object differs from it. Returns whether one does. */
-    boolean keepIfDifferent(ObjectName object, KeptObjects.Comparison given) {
-        KeptObjects.Comparison comparison =
-                plan.startup().filter(StartupFiles::skipsUnchanged).isPresent()
-                        ? now -> given.problem(now).map(ImportElement::withReimport)
-                        : given;
-        VirtualHost vhost = plan.catalog().vhost(vhost());
-        Optional<Map<String, @Nullable Object>> problem =
-                plan.isStartup() && vhost != null ? comparison.problem(vhost) : Optional.empty();
-        problem.ifPresent(row -> {
-            skip(row.get("cause") + " " + row.get("advice") + " Next: " + row.get("command"));
+    /** At startup, skips it and keeps an existing object that differs from it. Returns whether one does. */
+    boolean keepIfDifferent(ObjectName object, KeptObjects.Comparison comparison) {
+        Optional<String> difference = plan.comparison()
+                .flatMap(files -> files.addFixed(
+                        section, object, comparison, plan.catalog().vhost(vhost())));
+        difference.ifPresent(reason -> {
+            skip(reason);
             concernsKept = true;
-            plan.keep(object, comparison);
+            plan.keep(object);
         });
-        return problem.isPresent();
-    }
-
-    /** A row's advice ends with a restart, which alone would not import the file again. */
-    private static Map<String, @Nullable Object> withReimport(Map<String, @Nullable Object> row) {
-        row.put("advice", row.get("advice") + " " + DefinitionsHash.HOW_TO_IMPORT_AGAIN);
-        return row;
+        return difference.isPresent();
     }
 
     void skip(String reason) {
-        isSkipped = true;
+        skipReason = reason;
         plan.report().skipped(item(), reason);
     }
 

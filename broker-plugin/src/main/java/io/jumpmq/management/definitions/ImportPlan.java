@@ -6,7 +6,6 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
-import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,6 +23,7 @@ final class ImportPlan {
     private final @Nullable String into;
     private final @Nullable StartupFiles startup;
     private final boolean isJumpMqExport;
+    private final boolean isRabbitMqExport;
     private final ImportReport report = new ImportReport();
 
     /** The added elements, in the file's order. */
@@ -41,7 +41,7 @@ final class ImportPlan {
     private final Set<ObjectName> skipped = new HashSet<>();
 
     /** The queues and exchanges that are kept although they differ from the file. */
-    private final Map<ObjectName, KeptObjects.Comparison> kept = new LinkedHashMap<>();
+    private final Set<ObjectName> kept = new HashSet<>();
 
     /**
      * Begins a plan.
@@ -57,6 +57,7 @@ final class ImportPlan {
         this.startup = startup;
         this.isJumpMqExport = DefinitionExport.PRODUCT.equals(
                 document.node().path("product_name").textValue());
+        this.isRabbitMqExport = !isJumpMqExport && (document.has("rabbit_version") || document.has("rabbitmq_version"));
     }
 
     Node node() {
@@ -83,6 +84,20 @@ final class ImportPlan {
     /** The files of {@code load_definitions}; empty for a user's import. */
     Optional<StartupFiles> startup() {
         return Optional.ofNullable(startup);
+    }
+
+    /** Collects what those files say; empty for a user's import. */
+    Optional<FileComparison> comparison() {
+        return startup().map(StartupFiles::comparison);
+    }
+
+    /** False if a start skips its unchanged files, and reads them only to report what is not in effect. */
+    boolean applies() {
+        return startup == null || startup.applies();
+    }
+
+    boolean isRabbitMqExport() {
+        return isRabbitMqExport;
     }
 
     boolean isJumpMqExport() {
@@ -113,8 +128,8 @@ final class ImportPlan {
         skipped.add(object);
     }
 
-    void keep(ObjectName object, KeptObjects.Comparison comparison) {
-        kept.putIfAbsent(object, comparison);
+    void keep(ObjectName object) {
+        kept.add(object);
     }
 
     boolean isSkipped(ObjectName object) {
@@ -122,7 +137,7 @@ final class ImportPlan {
     }
 
     boolean isKept(ObjectName object) {
-        return kept.containsKey(object);
+        return kept.contains(object);
     }
 
     /** Whether the file declares an object, or the broker already has it. */
@@ -140,13 +155,14 @@ final class ImportPlan {
     }
 
     /**
-     * Runs the elements' commands, and completes the report.
+     * Runs the elements' commands if it {@link #applies}, and completes the report.
      *
      * @throws HttpError if a command is refused; the error names its element, and nothing has changed
      */
     void carryOut(String author) throws RingChangedException {
-        new ImportCommands(catalog(), added).carryOut(node.broker().commands(), author);
-        kept.forEach((object, comparison) -> node.keptObjects().add(object.vhost(), comparison));
+        if (applies()) {
+            new ImportCommands(catalog(), added).carryOut(node.broker().commands(), author);
+        }
         byIdentity.values().stream()
                 .filter(element -> !element.isSkipped())
                 .forEach(element -> report.imported(element.section(), element.item()));

@@ -49,6 +49,14 @@ final class ImportReport {
     private final List<Remark> skipped = new ArrayList<>();
     private final List<Remark> warnings = new ArrayList<>();
     private final List<Remark> unneeded = new ArrayList<>();
+    private boolean isUnchanged;
+
+    /** The report of a file that was not imported again. */
+    static ImportReport ofUnchangedFile() {
+        ImportReport report = new ImportReport();
+        report.isUnchanged = true;
+        return report;
+    }
 
     void imported(DefinitionSection section, Item item) {
         imported.computeIfAbsent(section, unused -> new ArrayList<>()).add(item);
@@ -67,6 +75,10 @@ final class ImportReport {
         unneeded.add(new Remark(item, reason));
     }
 
+    boolean isComplete() {
+        return skipped.isEmpty();
+    }
+
     /** Whether an element was skipped or has a warning. */
     boolean hasRemarks() {
         return !skipped.isEmpty() || !warnings.isEmpty();
@@ -74,6 +86,9 @@ final class ImportReport {
 
     /** One line such as "Imported 2 users, 10 queues. Skipped 1." */
     private String summary() {
+        if (isUnchanged) {
+            return "Nothing was imported, because the file is unchanged.";
+        }
         String counts = imported.entrySet().stream()
                 .map(section -> section.getKey().counted(section.getValue().size()))
                 .collect(Collectors.joining(", "));
@@ -83,7 +98,8 @@ final class ImportReport {
 
     Map<String, Object> document() {
         Map<String, Object> document = new LinkedHashMap<>();
-        document.put("complete", skipped.isEmpty());
+        document.put("complete", isComplete());
+        document.put("unchanged", isUnchanged);
         document.put("summary", summary());
         document.put(
                 "imported",
@@ -99,9 +115,14 @@ final class ImportReport {
     void log() {
         imported.values().forEach(items -> LOG.info("Imported {}", firstNames(items)));
         log(Level.INFO, "Not needed: {}: {}", unneeded);
+        logRemarks();
+        LOG.info("Definitions: {}", summary());
+    }
+
+    /** Logs only what is not fully in effect. */
+    void logRemarks() {
         log(Level.WARN, "Not imported: {}: {}", skipped);
         log(Level.WARN, "Imported with a warning: {}: {}", warnings);
-        LOG.info("Definitions: {}", summary());
     }
 
     /**

@@ -1,6 +1,8 @@
 package io.jumpmq.management.definitions;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.LocatorArgument;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -9,16 +11,17 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.parameters.MissingReplicas;
 import io.jumpmq.management.api.parameters.PolicyResources;
 import io.jumpmq.management.http.Fields;
-import io.jumpmq.text.Suggestion;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Imports policies and operator policies. A policy with a key of another feature, such as a RabbitMQ plugin's, is skipped.
- * A misspelt key refuses the file, because the queues would otherwise run without their limits.
+ * Imports policies and operator policies. A policy with a key that only RabbitMQ supports is skipped. Any other unknown key
+ * refuses the file, because the queues would otherwise run without their limits.
  */
 final class PolicyImport {
+    private static final String SHARDS = "shards-per-node";
+
     private final ImportPlan plan;
 
     /** The file's policies with the elements that define them, by virtual host. */
@@ -36,18 +39,18 @@ final class PolicyImport {
             element.skip(DefinitionImport.NO_STREAMS);
             return;
         }
-        List<String> unsupported = policy.object("definition")
-                .node()
-                .propertyStream()
-                .map(Map.Entry::getKey)
-                .filter(key -> Policy.keys().noneMatch(known -> Suggestion.isNear(key, known)))
-                .toList();
+        plan.comparison().ifPresent(files -> files.addPolicy(element));
+        List<String> unsupported = unsupportedKeys(policy.object("definition"), operator);
+        String name = element.fields().requiredText("name");
         if (!unsupported.isEmpty()) {
+            ObjectNode rest = policy.node().deepCopy();
+            if (!rest.withObjectProperty("definition").without(unsupported).isEmpty()) {
+                PolicyResources.command(element.vhost(), name, new Fields(rest), operator); // Refuses a wrong key.
+            }
             element.skip("unsupported policy keys: " + String.join(", ", unsupported));
             return;
         }
-        Command.SetPolicy command =
-                PolicyResources.command(element.vhost(), element.fields().requiredText("name"), policy, operator);
+        Command.SetPolicy command = PolicyResources.command(element.vhost(), name, policy, operator);
         element.add(command);
         policies.computeIfAbsent(command.vhost(), vhost -> new LinkedHashMap<>())
                 .put(command.policy(), element);
@@ -55,6 +58,19 @@ final class PolicyImport {
         if (command.policy().definition().keySet().stream().anyMatch(key -> key.startsWith("federation-"))) {
             element.warn(DefinitionImport.NO_FEDERATION);
         }
+    }
+
+    /** The keys of a definition that RabbitMQ 4.3 and its plugins accept, and JumpMQ does not. */
+    private static List<String> unsupportedKeys(Fields definition, boolean operator) {
+        List<String> keys;
+        if (operator) {
+            keys = List.of(LocatorArgument.MASTER);
+        } else if (definition.has(SHARDS)) {
+            keys = List.of("federation-upstream-pattern", SHARDS, "routing-key");
+        } else {
+            keys = List.of("federation-upstream-pattern"); // RabbitMQ refuses routing-key without shards-per-node.
+        }
+        return keys.stream().filter(definition::has).toList();
     }
 
     /** Whether one of the file's policies gets this warning on a queue's behalf. */

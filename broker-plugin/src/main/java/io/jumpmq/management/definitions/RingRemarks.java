@@ -35,10 +35,10 @@ final class RingRemarks {
         String edits = changedWeights();
         if (!edits.isEmpty()) {
             warn.accept("its buckets differ from the file's bindings or pins, which apply: " + edits + movement()
-                    + ". Export the definitions again before the next edit, so that it moves few keys");
+                    + ". Export the definitions again before the next edit, so that it moves few keys" + repetition());
         } else if (unbound.isEmpty() && !movement().isEmpty()) {
             warn.accept("its buckets replace those of the existing ring" + movement()
-                    + ". To import only weights, delete this entry from \"rings\"");
+                    + ". To import only weights, delete this entry from \"rings\"" + repetition());
         }
         warnOfOperatorsWeights();
         if (!unbound.isEmpty()) {
@@ -74,6 +74,14 @@ final class RingRemarks {
         return moved == 0 ? "" : String.format(Locale.ROOT, ". This import moves %.1f%% of all keys", 100 * moved);
     }
 
+    /** Advice for an import that restores old buckets only because it is repeated. */
+    private String repetition() {
+        return movement().isEmpty()
+                ? ""
+                : ". A script that imports the file after each start should pass --skip-if-unchanged, or"
+                        + " ?skip_if_unchanged=true over HTTP";
+    }
+
     private static String describe(ObjectName destination, RingChange.Weight weight) {
         if (weight.after() == 0) {
             return destination + " leaves the ring";
@@ -94,7 +102,7 @@ final class RingRemarks {
                 + (queues.isEmpty()
                         ? "unbind the exchange"
                         : "run \"" + DefinitionDifferences.removal(ring.vhost(), ring.name(), queues) + "\"")
-                + ", and export the definitions again");
+                + ", and export the definitions again" + repetition());
     }
 
     private static <T> String listed(List<T> all, Function<T, String> text) {

@@ -25,16 +25,13 @@ final class ShovelImport {
 
     private final ImportPlan plan;
     private final VhostImport vhosts;
-    private final boolean isRabbitMqExport;
 
     /** The shovels that exist already or that the file adds, each as a list of its virtual host and name. */
     private final Set<List<String>> shovels = new HashSet<>();
 
-    ShovelImport(ImportPlan plan, Fields document, VhostImport vhosts) {
+    ShovelImport(ImportPlan plan, VhostImport vhosts) {
         this.plan = plan;
         this.vhosts = vhosts;
-        this.isRabbitMqExport =
-                !plan.isJumpMqExport() && (document.has("rabbit_version") || document.has("rabbitmq_version"));
         plan.catalog().shovels().forEach(shovel -> shovels.add(List.of(shovel.vhost(), shovel.name())));
     }
 
@@ -52,13 +49,15 @@ final class ShovelImport {
         try {
             String user = fields.text(RuntimeParameters.DECLARED_BY, "");
             Shovel given = new Shovel(vhost, element.name(), user, ShovelParameters.value(fields));
-            boolean discards = isRabbitMqExport && given.waitsByDefault();
+            boolean discards = plan.isRabbitMqExport() && given.waitsByDefault();
             Shovel shovel = discards ? given.discarding() : given;
             List<String> key = List.of(vhost, shovel.name());
             shovel.requireAcceptable(catalog.cluster(), shovels.size() - (shovels.contains(key) ? 1 : 0));
             ChangeCodec.require(new Change.ShovelSet(shovel));
             checkArguments(element, shovel);
-            ShovelBacklog.dropUnusedBuffers(plan.node().broker(), shovel, importer);
+            if (plan.applies()) {
+                ShovelBacklog.dropUnusedBuffers(plan.node().broker(), shovel, importer);
+            }
             shovels.add(key);
             plan.afterwards(() -> ShovelParameters.warnings(plan.node(), shovel).forEach(element::warn));
             element.add(new Command.SetShovel(shovel));

@@ -12,7 +12,8 @@ import java.util.Set;
  * another, but must change a ring as one file would.
  */
 final class StartupFiles {
-    private final boolean skipsUnchanged;
+    private final FileComparison comparison;
+    private final boolean applies;
 
     /** For each source and destination, the number of files that bind them and are not imported yet. */
     private final Map<List<String>, Integer> bindingFiles = new HashMap<>();
@@ -23,8 +24,10 @@ final class StartupFiles {
     /** The queues and exchanges that the files have declared so far. */
     private final Set<ObjectName> declared = new HashSet<>();
 
-    StartupFiles(List<JsonNode> documents, boolean skipsUnchanged) {
-        this.skipsUnchanged = skipsUnchanged;
+    /** @param applies false if the files are only compared with the catalog */
+    StartupFiles(List<JsonNode> documents, FileComparison comparison, boolean applies) {
+        this.comparison = comparison;
+        this.applies = applies;
         documents.forEach(document -> count(document, 1));
     }
 
@@ -44,13 +47,17 @@ final class StartupFiles {
                 binding.path("destination").asText());
     }
 
-    /** Whether the next start imports these files only if they have changed. */
-    boolean skipsUnchanged() {
-        return skipsUnchanged;
+    FileComparison comparison() {
+        return comparison;
+    }
+
+    boolean applies() {
+        return applies;
     }
 
     /** Call it before a file is imported. */
-    void begin(JsonNode document) {
+    void begin(String file, JsonNode document) {
+        comparison.begin(file);
         count(document, -1);
     }
 
@@ -67,9 +74,9 @@ final class StartupFiles {
         return declared.contains(object);
     }
 
-    /** Whether a ring has no destinations, or only those that earlier files have just given it. */
+    /** Whether a ring gets the files' buckets: it has no destinations, or only those that earlier files have just given it. */
     boolean isUnused(ObjectName ring, ExistingRing existing) {
-        return existing.isEmpty() || Long.valueOf(existing.epoch()).equals(built.get(ring));
+        return applies && (existing.isEmpty() || Long.valueOf(existing.epoch()).equals(built.get(ring)));
     }
 
     /** Notes the epoch at which a file has left a ring that {@linkplain #isUnused was unused}. */

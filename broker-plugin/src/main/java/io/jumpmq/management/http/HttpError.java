@@ -20,6 +20,7 @@ public final class HttpError extends RuntimeException {
     private static final int GATEWAY_TIMEOUT = 504;
     private static final int INSUFFICIENT_STORAGE = 507;
 
+    private static final String NO_QUORUM = "no_quorum";
     private static final String OUTCOME_UNKNOWN = "outcome_unknown";
     private static final String NO_VHOST_ACCESS = "User not authorised to access virtual host";
 
@@ -102,7 +103,7 @@ public final class HttpError extends RuntimeException {
             return new HttpError(PRECONDITION_FAILED, "epoch_mismatch", reason);
         }
         if (failure instanceof NoQuorumException) {
-            return new HttpError(SERVICE_UNAVAILABLE, "no_quorum", reason);
+            return new HttpError(SERVICE_UNAVAILABLE, NO_QUORUM, reason);
         }
         if (failure instanceof OutcomeUnknownException
                 || (failure instanceof QueueUnreachableException unreachable && unreachable.isInDoubt())) {
@@ -121,6 +122,11 @@ public final class HttpError extends RuntimeException {
             case INTERNAL_ERROR -> new HttpError(INTERNAL_ERROR, "internal_error", reason);
             default -> badRequest(reason);
         };
+    }
+
+    /** Whether a change was refused or left in doubt because too few nodes of the cluster have answered. */
+    public boolean lacksQuorum() {
+        return error.equals(NO_QUORUM) || status == GATEWAY_TIMEOUT;
     }
 
     public int status() {

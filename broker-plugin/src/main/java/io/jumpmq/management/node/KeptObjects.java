@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects that this node has kept at its start although {@code load_definitions} defines them differently. There
- * is at most one entry for each element of those files. Thread-safe.
+ * What this node has kept or left out at its start although {@code load_definitions} defines it differently. There are
+ * at most two entries for each element of those files. Thread-safe.
  */
 public final class KeptObjects {
     /** Compares one definition with a virtual host as it is now. */
@@ -30,6 +30,7 @@ public final class KeptObjects {
     public List<Map<String, @Nullable Object>> problems(VirtualHost vhost) {
         return byVhost.getOrDefault(vhost.name(), List.of()).stream()
                 .flatMap(comparison -> comparison.problem(vhost).stream())
+                .distinct() // A start compares the files again if it has lost its quorum meanwhile.
                 .toList();
     }
 }

@@ -103,10 +103,16 @@ class ExportImportTest {
                 """;
         try (JumpMq broker = start()) {
             Api api = Api.of(broker);
-            assertThat(api.post("definitions/%2f", file.formatted("message-tll"))
+            for (String key : List.of("message-tll", "messageTTL", "dlx", "x-queue-type", "routing-key")) {
+                assertThat(api.post("definitions/%2f", file.formatted(key))
+                                .expect(400)
+                                .text())
+                        .contains("[" + key + "] are not recognised");
+            }
+            assertThat(api.post("definitions/%2f", file.formatted("shards-per-node\": 1, \"dlx"))
                             .expect(400)
                             .text())
-                    .contains("[message-tll] are not recognised");
+                    .contains("[dlx] are not recognised");
 
             JsonNode report = api.post("definitions/%2f", file.formatted("shards-per-node"))
                     .expect(200)
@@ -116,6 +122,58 @@ class ExportImportTest {
             assertThat(report.at("/skipped/0/reason").asText()).isEqualTo("unsupported policy keys: shards-per-node");
             assertThat(api.get("policies").json()).isEmpty();
             api.get("queues/%2f/mail").expect(200);
+        }
+    }
+
+    @Test
+    void noKeyOfRabbitMqRefusesAFile() {
+        String file = """
+                {"policies": [
+                   {"name": "federate", "pattern": "^e$", "definition": {"federation-upstream-pattern": "eu"}},
+                   {"name": "spread", "pattern": "^c$", "definition": {"shards-per-node": 2, "routing-key": "1"}},
+                   {"name": "all-others", "pattern": "^q$", "definition": {
+                      "alternate-exchange": "ae", "consumer-disconnected-timeout": 1000, "consumer-timeout": 60000,
+                      "dead-letter-exchange": "dlx", "dead-letter-routing-key": "k", "dead-letter-strategy": "at-most-once",
+                      "federation-upstream": "eu", "federation-upstream-set": "all", "initial-cluster-size": 3,
+                      "max-age": "7D", "queue-leader-locator": "balanced", "queue-master-locator": "min-masters",
+                      "queue-mode": "lazy", "stream-filter-size-bytes": 32, "stream-max-segment-size-bytes": 1000, SHARED}}],
+                 "parameters": [
+                   {"component": "operator_policy", "name": "place", "value": {
+                      "pattern": "^p$", "definition": {"queue-master-locator": "balanced"}}},
+                   {"component": "operator_policy", "name": "all-others", "value": {"pattern": "^q$", "definition": {SHARED}}}]}
+                """.replace("SHARED", """
+                "delayed-retry-type": "all", "delayed-retry-min": 1000, "delayed-retry-max": 2000, "delivery-limit": -1,
+                "expires": 60000, "max-in-memory-bytes": 1, "max-in-memory-length": 1, "max-length": 1,
+                "max-length-bytes": 1, "member-placement-tag": "zone", "message-ttl": 1, "overflow": "drop-head",
+                "queue-version": 2, "target-group-size": 3
+                """);
+        try (JumpMq broker = start()) {
+            JsonNode report =
+                    Api.of(broker).post("definitions/%2f", file).expect(200).json();
+
+            assertThat(report.path("skipped").findValuesAsText("name")).containsExactly("place", "federate", "spread");
+            assertThat(report.path("imported").findValuesAsText("name")).containsExactly("all-others", "all-others");
+        }
+    }
+
+    @Test
+    void aModulusExchangeOfRabbitMqGetsAWarningWhenItIsCreated() {
+        String file = """
+                {"%s": "4.2.5", "exchanges": [{"name": "%s", "type": "x-modulus-hash"}]}
+                """;
+        try (JumpMq broker = start()) {
+            Api api = Api.of(broker);
+            String export = file.formatted("rabbitmq_version", "migrated");
+
+            assertThat(api.post("definitions/%2f", export)
+                            .expect(200)
+                            .json()
+                            .at("/warnings/0/reason")
+                            .asText())
+                    .contains("another queue than on RabbitMQ", "RabbitMQ 4.3 numbers them by name");
+
+            api.post("definitions/%2f", export).expect(204);
+            api.post("definitions/%2f", file.formatted("comment", "own")).expect(204);
         }
     }
 
