@@ -85,6 +85,8 @@ public final class QueueConsumer {
     private boolean isHeldBack;
 
     private boolean mayHangOnSkipped;
+    private boolean isCancelled;
+    private int acknowledgedAttempt;
 
     /** Creates a consumer that belongs to no queue yet. */
     public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
@@ -259,6 +261,24 @@ public final class QueueConsumer {
     /** Whether it has settled nothing since {@link #notePossibleSkip}. */
     public boolean mayHangOnSkipped() {
         return mayHangOnSkipped;
+    }
+
+    /** The attempt number of the latest delivery that it has acknowledged; 0 if there is none. */
+    public int acknowledgedAttempt() {
+        return acknowledgedAttempt;
+    }
+
+    public void setAcknowledgedAttempt(int attempt) {
+        acknowledgedAttempt = attempt;
+    }
+
+    public void noteCancelled() {
+        isCancelled = true;
+    }
+
+    /** Whether it was cancelled while its channel stays open, so that it can still settle its deliveries. */
+    public boolean isCancelled() {
+        return isCancelled;
     }
 
     /** Stops deliveries until {@code MessageQueue.reattach}. On the queue's loop. */

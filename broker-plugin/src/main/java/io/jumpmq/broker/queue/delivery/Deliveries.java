@@ -252,6 +252,7 @@ public final class Deliveries implements Claimable {
         boolean isProcessed = entry != null && provesProcessing(entry);
         if (entry != null) {
             feed.acknowledged(entry, nowMillis);
+            noteFinished(entry.consumer(), delivery);
         }
         release(delivery, entry);
         if (entry != null) {
@@ -260,6 +261,18 @@ public final class Deliveries implements Claimable {
             consumed(entry);
         }
         deliverAfter(delivery, entry, nowMillis);
+    }
+
+    private static void noteFinished(@Nullable QueueConsumer consumer, Delivery delivery) {
+        if (consumer != null && (consumer.acknowledgedAttempt() == 0 || followsFinishedWork(consumer, delivery))) {
+            consumer.setAcknowledgedAttempt(delivery.attempt());
+        }
+    }
+
+    /** Whether a consumer has acknowledged an earlier delivery than this one, and no later one. */
+    private static boolean followsFinishedWork(QueueConsumer consumer, Delivery delivery) {
+        int latest = consumer.acknowledgedAttempt();
+        return latest != 0 && UnackedMessages.isEarlier(latest, delivery.attempt());
     }
 
     /** Whether a delivery's acknowledgement shows that the consumers' service works. A get or a shovel may only move it. */
@@ -340,8 +353,11 @@ public final class Deliveries implements Claimable {
                 feed.failed(held, nowMillis);
             }
             Recipient recipient = recipientOf(held);
+            QueueConsumer consumer = held == null ? null : held.consumer();
+            boolean followsFinishedWork = consumer != null && followsFinishedWork(consumer, delivery);
             QueueEntry entry = take(delivery);
-            Requeue requeue = new Requeue(how, recipient, older++, deliveries.size(), deliveryLimit);
+            Requeue requeue = new Requeue(
+                    how, recipient, consumer, followsFinishedWork, older++, deliveries.size(), deliveryLimit);
             if (entry != null && !passesBack(entry, said) && !retries.restore(entry, requeue, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }

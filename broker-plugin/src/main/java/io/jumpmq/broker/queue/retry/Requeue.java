@@ -1,17 +1,28 @@
 package io.jumpmq.broker.queue.retry;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.settings.RetrySettings;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The circumstances of a requeue.
  *
+ * @param consumer null if the delivery was not a consumer's
+ * @param followsFinishedWork whether that consumer has acknowledged an earlier delivery, and no later one
  * @param older how many older deliveries of the same client are requeued with this one
  * @param count how many are requeued together
  */
-public record Requeue(Settlement how, Recipient recipient, int older, int count, long deliveryLimit) {
+public record Requeue(
+        Settlement how,
+        Recipient recipient,
+        @Nullable QueueConsumer consumer,
+        boolean followsFinishedWork,
+        int older,
+        int count,
+        long deliveryLimit) {
     /** Whether a failure would exceed the delivery limit. */
     boolean isLastAttempt(QueueEntry entry) {
         return entry.deliveryCount() >= deliveryLimit;
@@ -24,6 +35,6 @@ public record Requeue(Settlement how, Recipient recipient, int older, int count,
 
     /** The same as a return, which is delayed and is evidence of an outage, but is no failure of its message. */
     Requeue asReturn() {
-        return new Requeue(Settlement.RETURN, recipient, older, count, deliveryLimit);
+        return new Requeue(Settlement.RETURN, recipient, consumer, followsFinishedWork, older, count, deliveryLimit);
     }
 }
