@@ -310,6 +310,7 @@ public final class MessageQueue {
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
         shovels.left(List.of(consumer));
+        parts.retries().cancelled(consumer, nowMillis);
         if (consumers.remove(List.of(consumer), false, nowMillis)) {
             consumersLeft(nowMillis);
         }
