@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The memory that messages may take, in queues and in {@linkplain ConnectionMemory connections}. Queues report their
- * usage only when it has changed enough, so that a single message updates no shared counter. Above a paging threshold,
+ * usage through a {@link LoopMemory}, so that a single message updates no shared counter. Above a paging threshold,
  * queues page messages out. Above the limit (the watermark), publishers wait until a tenth of it is free again.
  *
  * <p>Consumers have a <i>reserve</i> in addition to the limit. It is for unsettled deliveries and for <i>loads</i>,

@@ -1,25 +1,32 @@
 package io.jumpmq.broker.leader;
 
+import io.jumpmq.broker.flow.LoopMemory;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 
 /**
- * Reports one queue's memory to the node's {@link MemoryBudget}, and pages the queue out when memory is short. It runs
- * on the queue's loop.
+ * Reports one queue's memory to its {@link LoopMemory}, and pages the queue out when the node's {@link MemoryBudget} is
+ * short. It runs on the queue's loop.
  */
 final class QueueMemory {
+    /** The queue takes the locks of the budget's waiting lists only for at least this much memory. */
     private static final long STEP_BYTES = 64 << 10;
 
+    private final LoopMemory loopMemory;
     private final MemoryBudget budget;
     private final Runnable onRelease;
 
     private final Runnable onShortage = this::onShortage;
 
-    // The bytes that the budget counts for this queue. The first field is for unsettled deliveries and messages that
+    // The bytes that the loop counts for this queue. The first field is for unsettled deliveries and messages that
     // are being loaded, and the second for everything else.
     private long deliveryBytes;
     private long otherBytes;
+
+    // The same two, at the time when the queue last checked whether to throttle its consumers.
+    private long checkedDeliveryBytes;
+    private long checkedOtherBytes;
 
     /**
      * Whether the queue has asked the budget to wake it when the bodies of unsettled deliveries must be released from
@@ -31,15 +38,17 @@ final class QueueMemory {
     private long keyBytes;
 
     /** @param onRelease schedules a tick of the queue; called on any thread when a refused reservation may succeed */
-    QueueMemory(MemoryBudget budget, Runnable onRelease) {
-        this.budget = budget;
+    QueueMemory(LoopMemory loopMemory, Runnable onRelease) {
+        this.loopMemory = loopMemory;
+        this.budget = loopMemory.budget();
         this.onRelease = onRelease;
     }
 
     /** See {@link MemoryBudget#reserve}. */
     boolean reserve(long bytes, long outstandingBytes) {
-        boolean isGranted = budget.reserve(bytes, outstandingBytes, onRelease);
+        boolean isGranted = loopMemory.reserve(bytes, outstandingBytes, onRelease);
         deliveryBytes += isGranted ? bytes : 0;
+        checkedDeliveryBytes += isGranted ? bytes : 0;
         return isGranted;
     }
 
@@ -76,8 +85,8 @@ final class QueueMemory {
      * each piece of the queue's work.
      */
     void update(MessageQueue queue) {
-        // When a memory alarm starts, only the messages that are ready at that time are paged out. Messages that are
-        // requeued or die during the alarm are paged out here.
+        // When a memory alarm starts, only the messages that are ready at that time are paged out. Messages that
+        // arrive, are requeued or die during the alarm are paged out here.
         boolean isAlarmed = queue.takeMayPageOut() && budget.isSpent();
         long keep = isAlarmed ? 0 : budget.keepBytes();
         if (isAlarmed || queue.statistics().pageableBytes() > keep) {
@@ -89,22 +98,26 @@ final class QueueMemory {
             budget.deliveryShortages().await(onShortage);
         }
         deliveries.setReleasesBodies(budget.isShortForDeliveries());
-        if (report(deliveries.footprint(), queue.statistics().footprint()) || deliveries.isThrottled()) {
+        report(deliveries.footprint(), queue.statistics().footprint());
+        if (takeStep() || deliveries.isThrottled()) {
             throttle(deliveries);
         }
     }
 
-    /** Reports the queue's memory to the budget if it has changed enough, and returns whether it did. */
-    private boolean report(long forDeliveries, long footprint) {
-        long deliveryChange = forDeliveries - deliveryBytes;
-        long otherChange = footprint - forDeliveries - otherBytes;
-        long change = Math.abs(deliveryChange) + Math.abs(otherChange);
-        if (change < STEP_BYTES && (footprint != 0 || change == 0)) {
+    private void report(long forDeliveries, long footprint) {
+        long others = footprint - forDeliveries;
+        loopMemory.add(others - otherBytes, forDeliveries - deliveryBytes);
+        otherBytes = others;
+        deliveryBytes = forDeliveries;
+    }
+
+    /** Whether the queue's memory has changed by a step since this method last returned true. */
+    private boolean takeStep() {
+        if (Math.abs(deliveryBytes - checkedDeliveryBytes) + Math.abs(otherBytes - checkedOtherBytes) < STEP_BYTES) {
             return false;
         }
-        deliveryBytes += deliveryChange;
-        otherBytes += otherChange;
-        budget.add(otherChange, deliveryChange);
+        checkedDeliveryBytes = deliveryBytes;
+        checkedOtherBytes = otherBytes;
         return true;
     }
 

@@ -102,6 +102,7 @@ final class Intake {
             storage.countHeaders(entry);
             gate.arriving(entry, isMoved);
             ready.append(entry);
+            storage.noteMayPageOut();
             feed.dropOverflow();
             feed.dropExpired(nowMillis);
             feed.followUp(deliveries, nowMillis);

@@ -603,7 +603,7 @@ public final class MessageQueue {
         return parts.ready().noteSeen(parts.unacked().count() > 0, nextPosition());
     }
 
-    /** Whether requeued messages or waiting dead letters have become eligible for paging out since the last call. */
+    /** Whether new or requeued messages, or dead letters, have become eligible for paging out since the last call. */
     public boolean takeMayPageOut() {
         return storage.takeMayPageOut();
     }

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.fence.NodeRoutes;
 import io.jumpmq.broker.fence.RouteSource;
+import io.jumpmq.broker.flow.LoopMemory;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
@@ -44,6 +45,7 @@ public final class QueueRegistry {
     private final QueuePlacement placement;
     private final RunningQueue.Factory leaders;
     private final List<WriteBehind> writeBehinds;
+    private final List<LoopMemory> loopMemories;
     private final BarrierRounds rounds;
     private final DrainProbes probes;
     private final PauseWarnings pauses;
@@ -94,6 +96,7 @@ public final class QueueRegistry {
         this.writeBehinds = loops.stream()
                 .map(loop -> new WriteBehind(loop, memory.limitBytes() / loops.size()))
                 .toList();
+        this.loopMemories = loops.stream().map(loop -> new LoopMemory(memory)).toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
         this.rounds = new BarrierRounds(context);
         // A stopped node keeps an empty broker for logins (Broker.dormant). It has no event loops and no queues, so the
@@ -475,5 +478,9 @@ public final class QueueRegistry {
 
     public WriteBehind writeBehind(Loop loop) {
         return writeBehinds.get(loop.index());
+    }
+
+    public LoopMemory memory(Loop loop) {
+        return loopMemories.get(loop.index());
     }
 }
