@@ -2,6 +2,7 @@
 # They take one job to be one cluster, with its routers. A node without quorum and a router that is cut off see the rest
 # of the cluster as down, so rules about the whole cluster ignore their view: "unless jumpmq_cluster_quorum == 0".
 # The annotation "problems" names the kinds in 'jumpmq problems' that an alert reports. It has the same severity as they do.
+# A wait raises no alert while it is within the queue's x-expected-wait, or the policy key expected-wait.
 groups:
   - name: jumpmq-problems
     rules:
@@ -78,7 +79,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of {{ $labels.instance }} will soon reach disk_free_limit"
-          description: "Publishers are blocked then. Consume or purge the longest queues, or free disk space."
+          description: "Publishers are blocked then. Consume the longest queues, or free disk space."
           problems: disk_low
       - alert: JumpMqCertificateExpires
         expr: max by (job, instance) (jumpmq_problems{kind="certificate_expiring", severity="warning"}) > 0
@@ -372,7 +373,7 @@ groups:
           severity: warning
         annotations:
           summary: "A key of queue {{ $labels.queue }} in {{ $labels.vhost }} has been stuck for {{ $value | humanizeDuration }}"
-          description: "Its message hangs or keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the key: retry, resume or skip it."
+          description: "Its message hangs or keeps failing, or it is paused. 'jumpmq queues stuck {{ $labels.queue }} --vhost {{ $labels.vhost }}' names the key, and 'jumpmq problems' has the next step."
           problems: stuck_keys hanging
       - alert: JumpMqElasticQueueSkewed
         expr: max by (job, vhost, queue) (jumpmq_elastic_skewed) == 1
@@ -388,7 +389,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages of queue {{ $labels.queue }} in {{ $labels.vhost }} wait over 30 s, and its backlog does not shrink"
+          summary: "Messages of queue {{ $labels.queue }} in {{ $labels.vhost }} wait too long, and its backlog does not shrink"
           description: "'jumpmq problems' names a late message and the next step."
           problems: behind
       - alert: JumpMqMemberFallsBehind
@@ -396,6 +397,7 @@ groups:
           max by (job, vhost, queue) (jumpmq_elastic_largest_backlog_messages) > 10000
             unless max by (job, vhost, queue) (jumpmq_elastic_outage + jumpmq_queue_paused) > 0
             unless max by (job, vhost, queue) (jumpmq_elastic_limited) > 0
+            unless max by (job, vhost, queue) (jumpmq_elastic_within_expected_wait) > 0
         for: 15m
         labels:
           severity: warning

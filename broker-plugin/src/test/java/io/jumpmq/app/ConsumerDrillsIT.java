@@ -172,13 +172,13 @@ class ConsumerDrillsIT extends DrillScenario {
         };
         Connection hung = jobs.work(node, Q, 10, hangsOnTheFirst);
 
-        Row row = awaitRow(node, BEHIND).advises("restart its consumer once", "jumpmq queues skip");
+        Row row = awaitRow(node, BEHIND).advises("restart its consumer once");
+        assertThat(row.advice()).doesNotContain("skip"); // The queue has allowed the job ten minutes.
         assertThat(row.paste()).contains("key-0");
         hung.abort();
-        jobs.work(node, Q, 10, hangsOnTheFirst);
-        paste(row.advice().replaceFirst(".*\\((jumpmq queues skip [^)]*)\\).*", "$1") + " --uri=" + node.uri());
+        jobs.work(node, Q, 10, (channel, job) -> true);
 
-        finish(node, 1);
+        finish(node);
     }
 
     @Drill(HANGING)

@@ -185,7 +185,9 @@ class NodeDrillsIT extends DrillScenario {
         awaitRow(node, DISK_LOW).advises("free disk space").paste();
         FutureTask<Void> flood = flood(node, 1_000, MEBIBYTE);
 
-        assertThat(awaitRow(node, DISK_ALARM).advises("Consume or purge").paste())
+        assertThat(awaitRow(node, DISK_ALARM)
+                        .advises("Consume the longest queues")
+                        .paste())
                 .contains(Q);
         jobs.work(node, Q, 10, DrillJobs.DONE);
         flood.get();

@@ -194,7 +194,7 @@ class TenantOperationsTest extends KeyScenario {
         retire();
         await().untilAsserted(() -> assertThat(
                         api.get("rings/%2F/ring/retirements").json().findValuesAsText("obstacle"))
-                .containsExactly("an operator has paused a tenant; resume or purge it"));
+                .containsExactly("an operator has paused a tenant; resume it"));
         queues(0, "resume work --tenant a");
         await().until(() -> channel.messageCount("next") == 1);
     }

@@ -134,8 +134,7 @@ public final class QueueArguments {
                 new DeduplicationSettings(
                         number(QueueSetting.DEDUPLICATION_WINDOW).orElse(0), new IdSource(idHeader)),
                 limits(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED),
-                // An elastic queue's timeout is its cure for a hang, so it says nothing about normal waits.
-                number(QueueSetting.EXPECTED_WAIT).orElse(elastic == null ? timeout.orElse(0) : 0));
+                number(QueueSetting.EXPECTED_WAIT));
     }
 
     private ElasticSettings elastic(

@@ -203,7 +203,7 @@ public enum QueueSetting {
             "expected-wait",
             option(optionIntegers(0, MAX_MILLIS)).since(10).policy(POLICY),
             "How many milliseconds a message may normally wait or stay unacknowledged. Within this time, a wait is at most information in the list of problems, and raises no alert."
-                    + " It changes no delivery. On a classic or quorum queue that is not elastic, the default is the queue's own x-consumer-timeout. With 0, the broker's usual times apply."),
+                    + " It changes no delivery. On a ring's classic or quorum queue that is not elastic, the default is the queue's own x-consumer-timeout. With 0, the broker's usual times apply."),
 
     // Dead letters.
     DEAD_LETTER_EXCHANGE(

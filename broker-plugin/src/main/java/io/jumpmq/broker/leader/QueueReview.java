@@ -14,10 +14,29 @@ final class QueueReview {
     /** See {@code RunningQueue.reviewConsumers}. */
     static NextReview submit(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
         boolean isUnserved = core.ready() > 0 && core.figures().consumers() == 0;
-        if (queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.keepsDeadLetters()) {
-            loop.submit(reviewed -> reviewed.reviewConsumers(loop.nowMillis()), core);
+        boolean hasConsumersToReview =
+                queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.keepsDeadLetters();
+        // A plain queue is measured while it is on a ring and has messages, and once more afterwards.
+        boolean wasMeasured = core.statistics().isMeasuredOnRing();
+        boolean hasMessages = core.ready() > 0 || core.unacknowledged() > 0;
+        FeedingRing ring = !queue.isElastic() && (hasMessages || wasMeasured) ? rings.ringOf(queue) : null;
+        boolean isOnRing = ring != null || wasMeasured;
+        if (hasConsumersToReview || isOnRing) {
+            loop.submit(
+                    reviewed -> {
+                        if (reviewed.statistics().isReviewing()) {
+                            return; // The previous review is still reading its slices.
+                        }
+                        if (isOnRing) {
+                            reviewed.reviewOnRing(ring, loop.nowMillis());
+                        }
+                        if (hasConsumersToReview) {
+                            reviewed.reviewConsumers(loop.nowMillis());
+                        }
+                        scheduleSlice(reviewed, loop);
+                    },
+                    core);
         }
-        boolean isOnRing = submitForRing(queue, core, loop, rings);
         boolean mayChange = (isOnRing && !isUnserved)
                 || core.unacknowledged() > 0
                 || core.keys().figures().stuckKeys() > 0
@@ -29,15 +48,15 @@ final class QueueReview {
         return isOnRing ? NextReview.LATER : NextReview.NEVER;
     }
 
-    /** A plain queue is measured while it is on a ring and has messages, and once more afterwards. */
-    private static boolean submitForRing(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
-        boolean wasMeasured = core.statistics().isMeasuredOnRing();
-        boolean hasMessages = core.ready() > 0 || core.unacknowledged() > 0;
-        FeedingRing ring = !queue.isElastic() && (hasMessages || wasMeasured) ? rings.ringOf(queue) : null;
-        if (ring == null && !wasMeasured) {
-            return false;
+    /** A timer gives each slice a turn of its own, which a message to the loop would not. */
+    private static void scheduleSlice(MessageQueue core, Loop loop) {
+        if (core.statistics().isReviewing()) {
+            loop.schedule(
+                    () -> {
+                        core.statistics().continueReview(loop.nowMillis());
+                        scheduleSlice(core, loop);
+                    },
+                    1);
         }
-        loop.submit(reviewed -> reviewed.reviewOnRing(ring, loop.nowMillis()), core);
-        return true;
     }
 }

@@ -203,7 +203,14 @@ final class RetirementWatch {
         }
         long stalledMillis = Math.max(pace.millisWithoutProgress(now), gate.millisWithoutWaitProgress());
         String obstacle = stalledMillis >= RetirementPace.STALL_MILLIS ? obstacle(now) : null;
-        reporter.update(stored, new RetirementProgress(backlog.moved(), left, obstacle, stalledMillis));
+        reporter.update(
+                stored,
+                new RetirementProgress(
+                        backlog.moved(),
+                        left,
+                        obstacle,
+                        stalledMillis,
+                        core.settings().expectedWaitMillis()));
     }
 
     private String obstacle(long now) {
@@ -224,7 +231,7 @@ final class RetirementWatch {
         } else if (core.requests().hasBackOff(now)) {
             return "a consumer has asked to back off; wait for that, or resume the queue";
         } else if (hasPausedTenant()) {
-            return "an operator has paused a tenant; resume or purge it";
+            return "an operator has paused a tenant; resume it";
         }
         return "the next message cannot be loaded";
     }

@@ -49,7 +49,7 @@ public final class KeyControl {
     private final Deliveries deliveries;
     private final DeadLettering deadLetters;
     private final Retries retries;
-    private final OverdueDeliveries overdue;
+    private final HangDetector hangs;
     private final QueueStorage storage;
     private final BooleanSupplier isPaused;
 
@@ -65,7 +65,7 @@ public final class KeyControl {
         this.deliveries = parts.deliveries();
         this.deadLetters = parts.deadLetters();
         this.retries = parts.retries();
-        this.overdue = parts.overdue();
+        this.hangs = parts.overdue();
         this.storage = parts.storage();
         this.isPaused = () -> parts.pause().period() != null;
         this.elastic = ready instanceof BucketBacklog buckets ? new KeyLookup(buckets) : null;
@@ -78,7 +78,7 @@ public final class KeyControl {
         this.deliveries = all.deliveries;
         this.deadLetters = all.deadLetters;
         this.retries = all.retries;
-        this.overdue = all.overdue;
+        this.hangs = all.hangs;
         this.storage = all.storage;
         this.isPaused = all.isPaused;
         this.elastic = all.elastic;
@@ -95,7 +95,7 @@ public final class KeyControl {
     }
 
     private List<QueueEntry> selectedOverdue(long minAgeMillis, long nowMillis) {
-        return overdue.find(minAgeMillis, nowMillis).stream()
+        return hangs.find(minAgeMillis, nowMillis).stream()
                 .filter(entry -> selection.test(KeyState.shortened(ready.keyOf(entry.message()))))
                 .toList();
     }
@@ -217,7 +217,7 @@ public final class KeyControl {
         }
         return elastic != null
                 ? List.of(MessageKeys.hash(key))
-                : overdue.head()
+                : Stream.ofNullable(hangs instanceof PlainHangs plain ? plain.head() : null)
                         .filter(head -> Arrays.equals(ready.keyOf(head.message()), key))
                         .map(this::idOf)
                         .toList();
@@ -349,7 +349,7 @@ public final class KeyControl {
 
     /** Any thread may call it. */
     public StuckFigures figures() {
-        return overdue.addTo(retries.figures());
+        return hangs.hangs().addTo(retries.figures());
     }
 
     /** See {@link KeyOperations#failedAttempts}. */
@@ -407,7 +407,7 @@ public final class KeyControl {
                 .forEach(entry -> unsettled.merge(idOf(entry), entry, (a, b) -> a.position() < b.position() ? a : b));
 
         Map<Long, Integer> counts = elastic == null ? Map.of() : elastic.countReady(ids);
-        Predicate<QueueEntry> mayBeBlameless = overdue.mayBeBlameless(nowMillis);
+        Predicate<QueueEntry> mayBeBlameless = hangs.mayBeBlameless(nowMillis);
         return ids.stream()
                 .map(id -> describe(
                         id,
@@ -444,7 +444,7 @@ public final class KeyControl {
                 key,
                 StuckKey.State.UNACKNOWLEDGED,
                 entry.position(),
-                overdue.ageMillis(entry, nowMillis),
+                hangs.ageMillis(entry, nowMillis),
                 Math.max(0, entry.acquiredCount()),
                 null,
                 null,

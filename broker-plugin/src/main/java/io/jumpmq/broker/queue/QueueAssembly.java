@@ -128,7 +128,9 @@ final class QueueAssembly {
 
     private QueueParts connect(QueueSettings settings, Backlog ready, Feed feed) {
         Retries retries = new Retries(name, settings, ready, storage, consumers::resume, consumers, output);
-        OverdueDeliveries overdue = new OverdueDeliveries(ready, unacked, retries);
+        HangDetector hangs = ready instanceof BucketBacklog buckets
+                ? new ElasticHangs(buckets, unacked, retries, settings)
+                : new PlainHangs(ready, unacked, retries, settings);
         Relays relays = new Relays(feed, consumers, retries);
         Deliveries deliveries = new Deliveries(
                 ready,
@@ -143,7 +145,7 @@ final class QueueAssembly {
                 counters,
                 capacity);
         QueueStatistics statistics = new QueueStatistics(
-                ready, unacked, consumers, deadLetters, forwarding, retries, overdue, storage, counters);
+                ready, unacked, consumers, deadLetters, forwarding, retries, hangs, storage, counters);
         return new QueueParts(
                 output,
                 counters,
@@ -158,7 +160,7 @@ final class QueueAssembly {
                 consumers,
                 retries,
                 relays,
-                overdue,
+                hangs,
                 deliveryMemory,
                 deliveries,
                 window,

@@ -63,6 +63,7 @@ final class QueueLifecycle {
             parts.gate().adopt(next);
             parts.feed().adopt(next, nowMillis);
             parts.retries().adopt(next, nowMillis);
+            parts.overdue().adopt(next);
             parts.deadLetters().adopt(next);
             // Retry now: the new settings may let it succeed.
             parts.forwarding().retry(nowMillis + Forwarding.RETRY_MILLIS);

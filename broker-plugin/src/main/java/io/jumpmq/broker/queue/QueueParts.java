@@ -32,7 +32,7 @@ record QueueParts(
         Consumers consumers,
         Retries retries,
         Relays relays,
-        OverdueDeliveries overdue,
+        HangDetector overdue,
         DeliveryMemory deliveryMemory,
         Deliveries deliveries,
         Deduplication window,

@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Backlog;
-import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delay.DelayBacklog;
@@ -50,13 +49,10 @@ public final class QueueStatistics {
     private final DeadLettering deadLetters;
     private final Forwarding forwarding;
     private final Retries retries;
-    private final OverdueDeliveries overdue;
+    private final HangDetector hangs;
     private final QueueStorage storage;
     private final QueueCounters counters;
     private final int pagedOutBytes;
-
-    /** Null unless this is a plain queue on a ring, and it has messages or has lately completed a long job. */
-    private volatile @Nullable RingQueueMeter meter;
 
     QueueStatistics(
             Backlog ready,
@@ -65,7 +61,7 @@ public final class QueueStatistics {
             DeadLettering deadLetters,
             Forwarding forwarding,
             Retries retries,
-            OverdueDeliveries overdue,
+            HangDetector hangs,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -75,7 +71,7 @@ public final class QueueStatistics {
         this.deadLetters = deadLetters;
         this.forwarding = forwarding;
         this.retries = retries;
-        this.overdue = overdue;
+        this.hangs = hangs;
         this.storage = storage;
         this.counters = counters;
     }
@@ -178,7 +174,7 @@ public final class QueueStatistics {
     }
 
     private StuckFigures stuck() {
-        return overdue.addTo(retries.figures());
+        return hangs.hangs().addTo(retries.figures());
     }
 
     /**
@@ -198,27 +194,52 @@ public final class QueueStatistics {
 
     /** @param ring null if the queue is on none */
     void reviewOnRing(QueueParts parts, @Nullable FeedingRing ring, long nowMillis) {
-        RingQueueMeter current = meter;
-        if (ring != null && ready instanceof PriorityBacklog plain) {
-            current = current == null ? new RingQueueMeter(parts, plain, nowMillis) : current;
-            current.review(ring, nowMillis);
-            meter = current.hasMessages() || current.remembersLongJob(nowMillis) ? current : null;
-        } else if (current != null) {
-            overdue.setUnlisted(0, QueueEntry.NEVER);
-            meter = null;
+        if (hangs instanceof PlainHangs plain) {
+            plain.reviewOnRing(parts, ring, nowMillis);
         }
+    }
+
+    /** Whether a review has more deliveries to read, for which {@link #continueReview} must be called in another turn. */
+    public boolean isReviewing() {
+        return hangs instanceof PlainHangs plain && plain.isReviewing();
+    }
+
+    public void continueReview(long nowMillis) {
+        if (hangs instanceof PlainHangs plain) {
+            plain.advance(nowMillis);
+        }
+    }
+
+    /**
+     * Whether the user has said how long messages wait, and they wait no longer. Any thread may call it.
+     *
+     * @param unusedSinceMillis since when the queue's leader has had no consumer
+     */
+    public boolean waitsAsExpected(long unusedSinceMillis, long nowMillis) {
+        return hangs instanceof PlainHangs plain
+                ? plain.waitsAsExpected(unusedSinceMillis, nowMillis)
+                : ElasticStatistics.waitsAsExpected((BucketBacklog) ready);
+    }
+
+    private @Nullable RingQueueMeter meter() {
+        return hangs instanceof PlainHangs plain ? plain.meter() : null;
     }
 
     /** Whether the last review found messages in a plain queue on a ring. Any thread may call it. */
     public boolean isMeasuredOnRing() {
-        RingQueueMeter current = meter;
-        return current != null && current.hasMessages();
+        RingQueueMeter meter = meter();
+        return meter != null && meter.hasMessages();
     }
 
     /** See {@code QueueLeader.ringStatus}. */
     public @Nullable RingQueueStatus ringStatus() {
-        RingQueueMeter current = meter;
-        return current == null ? null : current.status();
+        RingQueueMeter meter = meter();
+        return meter == null ? null : meter.status();
+    }
+
+    /** See {@code QueueLeader.expectedWaitMillis}. */
+    public long expectedWaitMillis() {
+        return hangs.expectedWaitMillis();
     }
 
     /**

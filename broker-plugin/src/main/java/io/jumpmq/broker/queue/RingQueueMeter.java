@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import static io.jumpmq.broker.queue.stats.LateMessage.LATE_MILLIS;
 import static io.jumpmq.broker.queue.stats.RingQueueStatus.HELD_MILLIS;
 
+import io.jumpmq.broker.queue.HangDetector.Hangs;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.elastic.balancing.ArrivalTimes;
@@ -10,6 +11,7 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.retry.ChosenTimes;
 import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.BacklogTrend;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the {@link RingQueueStatus} of a plain queue. It learns the ages of messages from the queue's next position at each
- * review, so the path of a message does nothing for it. A review is linear in the unsettled deliveries, and reads a
+ * review, so the path of a message does nothing for it. A review is one {@link DeliveryScan}, after which it reads a
  * limited number of ready messages. The rules are in {@code docs/internals/verdicts.md}.
  */
 final class RingQueueMeter {
@@ -41,7 +43,7 @@ final class RingQueueMeter {
 
     private final QueueParts parts;
     private final PriorityBacklog ready;
-    private final HungDeliveries hangs;
+    private final ConsumerJobs jobs;
     private final ArrivalTimes arrivals = new ArrivalTimes();
     private final BacklogTrend trend = new BacklogTrend();
 
@@ -52,30 +54,69 @@ final class RingQueueMeter {
     private long finished = -1;
     private long stillSinceMillis = QueueEntry.NEVER;
 
-    private volatile boolean hasMessages;
+    /** Since when the queue has had several messages, and more than those that hang. */
+    private long crowdedSinceMillis = QueueEntry.NEVER;
+
+    // What the present review has begun with.
+    private FeedingRing ring;
+    private QueueSettings settings;
+
+    private volatile boolean hasMessages = true;
+    private volatile long readySinceMillis = QueueEntry.NEVER;
+    private volatile Hangs hangs = Hangs.NONE;
     private volatile @Nullable RingQueueStatus status;
 
-    RingQueueMeter(QueueParts parts, PriorityBacklog ready, long nowMillis) {
+    RingQueueMeter(QueueParts parts, PriorityBacklog ready, FeedingRing ring, QueueSettings settings, long nowMillis) {
         this.parts = parts;
         this.ready = ready;
-        this.hangs = new HungDeliveries(parts);
+        this.ring = ring;
+        this.settings = settings;
+        this.jobs = new ConsumerJobs(parts);
         this.datedPosition = parts.storage().nextPosition();
         arrivals.start(nowMillis);
     }
 
-    /** To be called every few seconds while the queue has messages, and once afterwards. */
-    void review(FeedingRing ring, long nowMillis) {
-        int messages = ready.count() - ready.parkedCount() + parts.unacked().count();
-        sample(messages, nowMillis);
-        RingQueueStatus.Hang hang = hangs.review(ring, nowMillis);
-        LateMessage late = lateReady(ring, nowMillis);
-        late = late == null ? lateUnsettled(ring, nowMillis) : late;
-        boolean standsStill =
-                messages > (hang == null ? 1 : hang.count()) && stillSinceMillis <= nowMillis - LATE_MILLIS;
+    /** Begins a review. One is needed every few seconds while the queue has messages, and once afterwards. */
+    DeliveryScan begin(FeedingRing currentRing, QueueSettings currentSettings, long nowMillis) {
+        ring = currentRing;
+        settings = currentSettings;
+        if (datedPosition != parts.storage().nextPosition()) {
+            arrivals.note(datedPosition, nowMillis);
+            datedPosition = parts.storage().nextPosition();
+        }
+        long dueMillis = nowMillis - bufferedLimitMillis();
+        return new DeliveryScan(
+                parts.unacked(), entry -> !parts.unacked().isExtended(entry) && wasDue(entry, dueMillis));
+    }
+
+    /** Ends a review whose scan is complete. */
+    void end(DeliveryScan scan, long nowMillis) {
+        jobs.review(scan, ring, settings, nowMillis);
+        sample(nowMillis);
+        boolean standsStill = crowdedSinceMillis <= nowMillis - LATE_MILLIS && !hasMovedLately(nowMillis);
+        RingQueueStatus.Hang hang = jobs.longestHang(scan.head(), standsStill, nowMillis);
+        LateMessage late = lateReady(nowMillis);
+        // A consumer that passes its job may hold further messages on purpose too.
+        late = late == null && (hang == null || !hang.isPassed()) ? lateBuffered(scan, nowMillis) : late;
+        long first = ready.firstUnparkedPosition();
+        readySinceMillis = first == Long.MAX_VALUE
+                ? QueueEntry.NEVER
+                : nowMillis - age(first, nowMillis).millis();
         hasMessages = ready.count() > 0 || parts.unacked().count() > 0;
+        hangs = hang == null ? Hangs.NONE : new Hangs(jobs.unlistedCount(), hang.sinceMillis(), hang.isPassed(), null);
         status = hang == null && late == null
                 ? null
-                : new RingQueueStatus(ring.name(), hang, late, late == null ? null : hotKey(ring), standsStill);
+                : new RingQueueStatus(ring.name(), hang, late, late == null ? null : hotKey(), standsStill);
+    }
+
+    /** As of the last review. Any thread may call it. */
+    Hangs hangs() {
+        return hangs;
+    }
+
+    /** When the oldest ready message of the last review arrived; {@link QueueEntry#NEVER} if there was none. Any thread may call it. */
+    long readySinceMillis() {
+        return readySinceMillis;
     }
 
     /** Null if nothing troubled the queue at the last review. Any thread may call it. */
@@ -90,14 +131,11 @@ final class RingQueueMeter {
 
     /** Whether it knows something that still matters once the queue is empty. */
     boolean remembersLongJob(long nowMillis) {
-        return hangs.remembersLongJob(nowMillis);
+        return jobs.remembersLongJob(nowMillis);
     }
 
-    private void sample(int messages, long nowMillis) {
-        if (datedPosition != parts.storage().nextPosition()) {
-            arrivals.note(datedPosition, nowMillis);
-            datedPosition = parts.storage().nextPosition();
-        }
+    private void sample(long nowMillis) {
+        int messages = ready.count() - ready.parkedCount() + parts.unacked().count();
         trend.sample(messages, nowMillis);
         QueueCounters counters = parts.counters();
         long total = counters.acknowledged()
@@ -108,41 +146,58 @@ final class RingQueueMeter {
                 ? QueueEntry.NEVER
                 : total == finished ? Math.min(stillSinceMillis, nowMillis) : nowMillis;
         finished = total;
+        crowdedSinceMillis =
+                messages > Math.max(1, jobs.hungCount()) ? Math.min(crowdedSinceMillis, nowMillis) : QueueEntry.NEVER;
     }
 
-    private @Nullable LateMessage lateReady(FeedingRing ring, long nowMillis) {
+    private boolean hasMovedLately(long nowMillis) {
+        return stillSinceMillis > nowMillis - LATE_MILLIS;
+    }
+
+    /** Whether a wait without consumers is expected depends on more than its length; see {@link PlainHangs#waitsAsExpected}. */
+    private @Nullable LateMessage lateReady(long nowMillis) {
+        long expectedMillis = parts.consumers().count() > 0 ? settings.expectedWaitMillis() : 0;
+        long limitMillis = Math.max(LATE_MILLIS, expectedMillis);
         long first = ready.firstUnparkedPosition();
-        if (!isLate(first, LATE_MILLIS, nowMillis)) {
+        if (!isLate(first, LATE_MILLIS, expectedMillis, nowMillis)) {
             return null;
         } else if (ready.isOldestPagedOut()) {
             return describe(first, null, obstacle(first, nowMillis), nowMillis);
         }
-        QueueEntry late = oldestLate(ready.oldestInMemory(SAMPLE).stream(), LATE_MILLIS, nowMillis);
-        return late == null
-                ? null
-                : describe(late.position(), keyOf(late, ring), obstacle(late.position(), nowMillis), nowMillis);
-    }
-
-    /** A delivery behind a consumer's job may wait in its buffer, or run in another handler. So it gets a job's time. */
-    private @Nullable LateMessage lateUnsettled(FeedingRing ring, long nowMillis) {
-        QueueEntry late = isLate(hangs.headPosition(), HELD_MILLIS, nowMillis)
-                ? oldestLate(parts.unacked().entries().filter(entry -> !hangs.isRunning(entry)), HELD_MILLIS, nowMillis)
-                : null;
-        return late == null ? null : describe(late.position(), keyOf(late, ring), Obstacle.ORDER, nowMillis);
-    }
-
-    /** A postponed message has waited only since it became due. */
-    private @Nullable QueueEntry oldestLate(Stream<QueueEntry> entries, long limitMillis, long nowMillis) {
-        return entries.filter(entry -> !ChosenTimes.isAhead(
-                        entry, nowMillis - limitMillis, parts.storage().times()))
+        return ready.oldestInMemory(SAMPLE).stream()
+                .filter(entry -> wasDue(entry, nowMillis - limitMillis))
                 .min(Comparator.comparingLong(QueueEntry::position))
-                .filter(entry -> isLate(entry.position(), limitMillis, nowMillis))
+                .filter(entry -> isLate(entry.position(), LATE_MILLIS, expectedMillis, nowMillis))
+                .map(entry ->
+                        describe(entry.position(), keyOf(entry), obstacle(entry.position(), nowMillis), nowMillis))
                 .orElse(null);
     }
 
-    private boolean isLate(long position, long limitMillis, long nowMillis) {
+    /** A delivery behind a consumer's job may wait in its buffer, or run in another handler. So it gets a job's time. */
+    private @Nullable LateMessage lateBuffered(DeliveryScan scan, long nowMillis) {
+        QueueEntry oldest = scan.oldestBuffered();
+        return oldest != null && isLate(oldest.position(), HELD_MILLIS, expectedAgeMillis(), nowMillis)
+                ? describe(oldest.position(), keyOf(oldest), Obstacle.ORDER, nowMillis)
+                : null;
+    }
+
+    private long bufferedLimitMillis() {
+        return Math.max(HELD_MILLIS, expectedAgeMillis());
+    }
+
+    /** Only its arrival is known of a buffered message, which may have waited for the expected time, and then been held as long. */
+    private long expectedAgeMillis() {
+        return 2 * settings.expectedWaitMillis();
+    }
+
+    /** A postponed message has waited only since it became due. */
+    private boolean wasDue(QueueEntry entry, long atMillis) {
+        return !ChosenTimes.isAhead(entry, atMillis, parts.storage().times());
+    }
+
+    private boolean isLate(long position, long usualMillis, long expectedMillis, long nowMillis) {
         Age age = age(position, nowMillis);
-        return age.millis() >= (age.isSinceStart() ? RECOVERED_MILLIS : limitMillis);
+        return age.millis() >= Math.max(age.isSinceStart() ? RECOVERED_MILLIS : usualMillis, expectedMillis);
     }
 
     private Age age(long position, long nowMillis) {
@@ -170,18 +225,17 @@ final class RingQueueMeter {
                 obstacle,
                 null,
                 obstacle == Obstacle.GATE || obstacle == Obstacle.QUEUE,
-                trend.isShrinking(nowMillis) && stillSinceMillis > nowMillis - LATE_MILLIS,
+                trend.isShrinking(nowMillis) && hasMovedLately(nowMillis),
                 false,
-                null,
                 null);
     }
 
     /** The ring's own statistics are on the publishers' nodes, and describe all past traffic instead of this backlog. */
-    private byte @Nullable [] hotKey(FeedingRing ring) {
+    private byte @Nullable [] hotKey() {
         List<ByteBuffer> keys = Stream.concat(
                         ready.oldestInMemory(SAMPLE).stream(),
                         parts.unacked().entries().limit(SAMPLE))
-                .map(entry -> ByteBuffer.wrap(keyOf(entry, ring)))
+                .map(entry -> ByteBuffer.wrap(keyOf(entry)))
                 .toList();
         RingQueueStatus last = status;
         if (keys.size() < 2 * MIN_HOT_MESSAGES && parts.storage().pagedOut.count() > 0 && last != null) {
@@ -201,7 +255,7 @@ final class RingQueueMeter {
         return bytes;
     }
 
-    private static byte[] keyOf(QueueEntry entry, FeedingRing ring) {
+    private byte[] keyOf(QueueEntry entry) {
         return KeyState.shortened(ring.keys().apply(entry.message()));
     }
 }

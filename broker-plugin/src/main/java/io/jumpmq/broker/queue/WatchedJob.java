@@ -1,15 +1,19 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that the reviews of {@link HungDeliveries} have found in a handler. A plain queue cannot tell a consumer timeout from
- * a requeue, so this follows the message through all deliveries that <i>last</i>: those that two reviews have seen.
+ * A message that the reviews of {@link ConsumerJobs} have found in a handler. A plain queue is not told of a consumer timeout, which
+ * looks like a requeue. So this follows the message through all deliveries that <i>last</i>: those that two reviews have seen.
  */
 final class WatchedJob {
     /** A deployment may interrupt a long job once, so the times of a message's deliveries add up only from this one on. */
     private static final int REPEATED = 3;
+
+    /** The reviews may miss this much of a delivery's time, at its beginning and its end together. */
+    private static final long UNSEEN_MILLIS = 5_000;
 
     final long position;
     final byte[] key;
@@ -17,14 +21,23 @@ final class WatchedJob {
 
     private int deliveries;
     private long earlierMillis;
-    private boolean hangs;
+
+    // The times are kept instead of a verdict, because a policy may change what the queue allows.
+    private long longestMillis;
+    private long longestRedeliveryMillis;
 
     // Its latest delivery.
     private int attempt;
+    private boolean isRedelivery;
     private @Nullable String consumerTag;
     private long deliveredMillis;
     private long heldMillis;
     private boolean isHeld;
+
+    // How many deliveries its consumer had settled at the last review, and since when it owes one of its others.
+    private int settled;
+    private boolean wasPassed;
+    private long owesSinceMillis;
 
     WatchedJob(long position, byte[] key, long nowMillis) {
         this.position = position;
@@ -37,33 +50,60 @@ final class WatchedJob {
         return newAttempt == attempt || heldMillis > 0;
     }
 
-    /** @param allowedMillis the time for which a job may run */
-    void seen(int seenAttempt, @Nullable String tag, long allowedMillis, long nowMillis) {
-        if (seenAttempt != attempt) {
-            attempt = seenAttempt;
-            consumerTag = tag;
+    /** @param timeoutMillis the queue's own consumer timeout, or 0 */
+    void seen(DeliveryScan.Held held, long timeoutMillis, long nowMillis) {
+        QueueConsumer consumer = held.entry().consumer();
+        int settledNow = consumer == null ? 0 : consumer.delivered() - consumer.unacknowledged();
+        if (held.attempt() != attempt) {
+            returned(timeoutMillis);
+            attempt = held.attempt();
+            isRedelivery = held.entry().redelivered();
+            consumerTag = consumer == null ? null : consumer.tag();
             deliveries++;
             earlierMillis += heldMillis;
             deliveredMillis = nowMillis;
+            settled = settledNow;
+            wasPassed = false;
         }
+        if (settledNow != settled || (consumer != null && consumer.unacknowledged() == 1)) {
+            owesSinceMillis = nowMillis;
+        }
+        wasPassed |= settledNow != settled;
+        settled = settledNow;
         isHeld = true;
-        heldMillis = nowMillis - deliveredMillis;
-        hangs |= heldMillis + (deliveries >= REPEATED ? earlierMillis : 0) >= allowedMillis;
+        lasted(nowMillis - deliveredMillis);
     }
 
-    /** Notes that it waits for its next delivery, or behind another one. Returns whether it is still worth watching. */
-    boolean returned() {
+    private void lasted(long millis) {
+        heldMillis = millis;
+        longestMillis = Math.max(longestMillis, millis + (deliveries >= REPEATED ? earlierMillis : 0));
+        longestRedeliveryMillis = Math.max(longestRedeliveryMillis, isRedelivery ? millis : 0);
+    }
+
+    /**
+     * Notes that it waits for its next delivery, or behind another one. A delivery that has ended at about the consumer timeout has
+     * lasted for all of it. Returns whether the job is still worth watching.
+     */
+    boolean returned(long timeoutMillis) {
+        if (heldMillis > 0 && heldMillis < timeoutMillis && heldMillis + UNSEEN_MILLIS >= timeoutMillis) {
+            lasted(timeoutMillis);
+        }
         isHeld = false;
         return heldMillis > 0;
     }
 
-    boolean hangs() {
-        return hangs;
+    boolean hangs(long allowedMillis) {
+        return longestMillis >= allowedMillis;
     }
 
-    /** Whether its latest delivery has had time to succeed. Shorter ones may end because the consumer keeps crashing. */
-    boolean hasHadTime() {
-        return heldMillis >= LateMessage.LATE_MILLIS;
+    /** Whether a redelivery has had all its time. Shorter ones may end because the consumer keeps crashing or being restarted. */
+    boolean hangsAgain(long allowedMillis) {
+        return longestRedeliveryMillis >= allowedMillis;
+    }
+
+    /** Whether its consumer has settled later deliveries, and keeps doing so if it has any. */
+    boolean isPassed(long nowMillis) {
+        return isHeld && wasPassed && nowMillis - owesSinceMillis < LateMessage.LATE_MILLIS;
     }
 
     boolean isHeld() {

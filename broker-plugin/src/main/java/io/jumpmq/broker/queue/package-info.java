@@ -26,8 +26,8 @@
  *   <li>{@link MessageMoves} reads, takes and relays single messages for redrives, retirements and operators.
  *   <li>{@link WorkerRequests} carries out extensions, postponements and back-offs, and {@link BackOffs} stores the
  *       back-offs. Reasons: {@code docs/decisions/0028-delivery-requests.md}.
- *   <li>{@link RingQueueMeter} finds the hangs and late messages of a ring's classic or quorum queue, by a periodic
- *       review.
+ *   <li>A {@link HangDetector} finds the deliveries that stay unacknowledged, by a periodic review. On a ring's classic or quorum
+ *       queue, {@link RingQueueMeter} also finds the late messages.
  * </ul>
  */
 @NullMarked

@@ -82,7 +82,7 @@ final class OrderReport {
                           it has no consumer   start one, or retire the queue with 'jumpmq ring drain --move'
                           a consumer hangs     close its connection
                         """)
-                + "  a message fails      find it with 'jumpmq queues stuck', and fix the cause or skip it\n";
+                + "  a message fails      find it with 'jumpmq queues stuck', and fix the cause\n";
     }
 
     /** Why a ring wait ended before the old queue had finished its messages, from an entry of {@code lost_order}. */

@@ -1,6 +1,7 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -56,6 +57,7 @@ final class ElasticMetrics {
                 "Messages that are delayed in the buffer of a consumer without a prefetch limit",
                 figures.verdict().prefetchedWithoutLimit(),
                 labels);
+        long handOverMillis = figures.longestWaitMillis(node.clock().nowMillis());
         Verdict.Kind kind = figures.verdict().kind();
         families.gauge(
                 "elastic_high_prefetch",
@@ -127,8 +129,14 @@ final class ElasticMetrics {
                 "elastic_buckets_waiting", "Buckets that wait for a hand-over", figures.bucketsWaiting(), labels);
         families.gauge(
                 "elastic_longest_wait_seconds",
-                "Age of the oldest hand-over that waits",
-                figures.longestWaitMillis(node.clock().nowMillis()) / 1000.0,
+                "Age of the oldest hand-over that waits; 0 within the queue's expected wait",
+                handOverMillis < queue.settings().expectedWaitMillis() ? 0 : handOverMillis / 1000.0,
+                labels);
+        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
+        families.gauge(
+                "elastic_within_expected_wait",
+                "1 while the queue has an expected wait, and no message exceeds it",
+                leader != null && leader.waitsAsExpected() ? 1 : 0,
                 labels);
         families.gauge(
                 "elastic_ready_messages",

@@ -23,7 +23,7 @@ final class StuckLog {
 
     void report(Stream<StuckQueue> queues, long nowMillis) {
         reported.values().removeIf(millis -> nowMillis - millis >= QUIET_MILLIS);
-        queues.filter(stuck -> stuck.oldestMillis() >= MIN_AGE_MILLIS)
+        queues.filter(stuck -> stuck.oldestMillis() >= MIN_AGE_MILLIS && !stuck.isHarmless())
                 .filter(stuck -> !reported.containsKey(stuck.queue().id()))
                 .limit(MAX_LINES)
                 .forEach(stuck -> {

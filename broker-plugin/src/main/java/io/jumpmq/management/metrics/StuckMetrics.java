@@ -37,7 +37,11 @@ final class StuckMetrics {
                 "Keys that are retrying, redelivered, paused or unacknowledged for too long",
                 figures.stuckKeys(),
                 labels);
-        families.gauge("stuck_oldest_seconds", "Age of the oldest stuck key", stuck.oldestMillis() / 1000.0, labels);
+        families.gauge(
+                "stuck_oldest_seconds",
+                "Age of the oldest stuck key; 0 while that is within the expected wait, or only held by a working consumer",
+                stuck.isHarmless() ? 0 : stuck.oldestMillis() / 1000.0,
+                labels);
         families.gauge("stuck_paused_keys", "Keys that wait for an operator", figures.pausedKeys(), labels);
         families.gauge("stuck_parked_keys", "Keys that wait while others pass them", figures.parkedKeys(), labels);
         families.gauge("stuck_parked_messages", "Ready messages of parked keys", figures.parkedMessages(), labels);

@@ -12,15 +12,23 @@ import java.util.stream.Stream;
 /**
  * A queue that this node leads, with the statistics of its stuck keys. Any thread may read them; the values may be
  * slightly out of date.
+ *
+ * @param isHarmless see {@link StuckFigures#areHarmless}
  */
-public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMillis) {
+public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMillis, boolean isHarmless) {
     /** The queue's stuck keys; empty if this node does not lead the queue. */
     public static Optional<StuckQueue> of(Node node, QueueRecord queue) {
         return Optional.ofNullable(
                         node.broker().queues().localQueue(queue.site().id()))
-                .map(leader -> leader.keys().figures())
-                .map(figures -> new StuckQueue(
-                        queue, figures, figures.oldestAgeMillis(node.clock().nowMillis())));
+                .map(leader -> {
+                    StuckFigures figures = leader.keys().figures();
+                    long nowMillis = node.clock().nowMillis();
+                    return new StuckQueue(
+                            queue,
+                            figures,
+                            figures.oldestAgeMillis(nowMillis),
+                            figures.areHarmless(leader.expectedWaitMillis(), nowMillis));
+                });
     }
 
     /**

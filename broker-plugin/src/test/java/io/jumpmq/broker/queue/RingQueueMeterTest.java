@@ -187,7 +187,7 @@ class RingQueueMeterTest {
         after(60);
         q.restart("c");
 
-        assertThat(hangAfter(29).again()).isNull();
+        assertThat(hangAfter(54).again()).isNull();
         assertThat(hangAfter(1).again().key()).isEqualTo(key("a"));
 
         q.queue
@@ -208,6 +208,120 @@ class RingQueueMeterTest {
 
         assertThat(hangAfter(5).deliveries()).isEqualTo(11);
         assertThat(hangAfter(0).again()).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nothingHangsOrIsLateWithinTheExpectedWaitOrTheQueuesTimeout(boolean isStated) {
+        q = new ScriptedQueue(
+                isStated
+                        ? Rules.plain().expectingWait(200_000).timingOutAfter(900_000)
+                        : Rules.plain().timingOutAfter(200_000));
+        q.consume("c", 5);
+        q.publish(names("k", 10));
+
+        assertThat(after(199)).isNull();
+        assertThat(q.queue.keys().stuck(30_000, 9, q.now).total()).isZero();
+        assertThat(hangAfter(1).key()).isEqualTo(key("k0"));
+        assertThat(after(0).late().key()).isEqualTo(key("k5"));
+
+        q.restart("c");
+        assertThat(hangAfter(199).again()).isNull();
+        assertThat(hangAfter(1).again()).isNotNull();
+    }
+
+    @Test
+    void aNewExpectedWaitEndsAHangAtOnce() {
+        q.consume("c", 5);
+        q.publish("a", "b");
+        assertThat(hangAfter(60)).isNotNull();
+
+        q.queue.update(Rules.plain().durable().expectingWait(120_000).settings(), q.now);
+
+        assertThat(after(0)).isNull();
+        assertThat(q.queue.keys().figures().stuckKeys()).isZero();
+    }
+
+    @Test
+    void aDeliveryThatEndsAtTheQueuesTimeoutHasHadAllItsTime() {
+        q = new ScriptedQueue(Rules.plain().timingOutAfter(100_000));
+        q.consume("c", 1);
+        q.publish("a");
+        assertThat(hangAfter(97)).isNull();
+        q.restart("c", Settlement.REQUEUE);
+        assertThat(hangAfter(97).again()).isNull();
+        q.restart("c", Settlement.REQUEUE);
+
+        assertThat(hangAfter(0).again().key()).isEqualTo(key("a"));
+    }
+
+    @Test
+    void aConsumerThatHoldsOneMessageAndFinishesOthersHasPassedIt() {
+        q.consume("c", 5);
+        q.publish("countdown", "first");
+        after(1);
+        q.ack("first");
+        after(100);
+        q.publish("second"); // It is in flight at a review, long after the last acknowledgement.
+
+        assertThat(hangAfter(29).isPassed()).isTrue();
+        assertThat(after(0).standsStill()).isFalse();
+        assertThat(q.queue.keys().figures().areHarmless(0, q.now)).isTrue();
+
+        assertThat(hangAfter(1).isPassed()).isFalse();
+        assertThat(after(0).standsStill()).isTrue();
+    }
+
+    @Test
+    void anotherConsumersWorkPassesNoHang() {
+        q.consume("hung", 1);
+        q.publish("a");
+        q.consume("working", 1);
+        for (int i = 0; i < 6; i++) {
+            q.publish("k" + i);
+            after(10);
+            q.ack("k" + i);
+        }
+
+        assertThat(hangAfter(0).isPassed()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyAStatedWaitLetsYoungMessagesDoWithoutAConsumerForGood(boolean isStated) {
+        q = new ScriptedQueue(
+                isStated ? Rules.plain().expectingWait(100_000) : Rules.plain().timingOutAfter(100_000));
+        long unusedSinceMillis = q.now;
+        q.pass(50_000);
+        q.publish("a");
+
+        after(49);
+        assertThat(q.queue.statistics().waitsAsExpected(unusedSinceMillis, q.now))
+                .isTrue();
+        after(50);
+        assertThat(q.queue.statistics().waitsAsExpected(unusedSinceMillis, q.now))
+                .isEqualTo(isStated);
+        after(1);
+        assertThat(q.queue.statistics().waitsAsExpected(unusedSinceMillis, q.now))
+                .isFalse();
+    }
+
+    @Test
+    void aReviewReadsManyDeliveriesInSlices() {
+        q.consume("c", 0);
+        q.publish(names("k", DeliveryScan.SLOTS_PER_SLICE + 1)); // The table then has four slices.
+        for (int review = 0; review < 2; review++) {
+            q.queue.reviewOnRing(RING, q.now);
+            int slices = 1;
+            for (; q.queue.statistics().isReviewing(); slices++) {
+                q.ack("k" + (100 + 10 * review + slices));
+                q.queue.statistics().continueReview(q.now);
+            }
+            assertThat(slices).isEqualTo(4);
+            q.pass(55_000);
+        }
+
+        assertThat(q.queue.statistics().ringStatus().hang().key()).isEqualTo(key("k0"));
     }
 
     @Test

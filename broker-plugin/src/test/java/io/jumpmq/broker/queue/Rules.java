@@ -33,7 +33,8 @@ final class Rules {
     private OnReject onReject = OnReject.DEAD_LETTER;
     private DeduplicationSettings deduplication = DeduplicationSettings.NONE;
     DeliveryLimits limits = DeliveryLimits.NONE;
-    private long expectedWaitMillis;
+    private OptionalLong expectedWaitMillis = OptionalLong.empty();
+    private OptionalLong consumerTimeoutMillis = OptionalLong.empty();
 
     static Rules plain() {
         return new Rules();
@@ -148,7 +149,12 @@ final class Rules {
     }
 
     Rules expectingWait(long millis) {
-        expectedWaitMillis = millis;
+        expectedWaitMillis = OptionalLong.of(millis);
+        return this;
+    }
+
+    Rules timingOutAfter(long millis) {
+        consumerTimeoutMillis = OptionalLong.of(millis);
         return this;
     }
 
@@ -168,7 +174,7 @@ final class Rules {
                 maxPriority,
                 deliveryLimit,
                 singleActiveConsumer,
-                OptionalLong.empty(),
+                consumerTimeoutMillis,
                 elastic,
                 retry,
                 onReject,

@@ -20,7 +20,9 @@ class StuckLogTest {
         StuckLog log = new StuckLog(lines::add);
 
         for (long now = 0; now < 7_200_000; now += 2_000) {
-            log.report(Stream.of(new StuckQueue(queue, new StuckFigures(3, 0, null, 0, 0, 0, 0, 0, 0, 0), now)), now);
+            log.report(
+                    Stream.of(new StuckQueue(queue, new StuckFigures(3, 0, null, 0, 0, 0, 0, 0, 0, 0), now, false)),
+                    now);
         }
 
         assertThat(lines).hasSize(2);

@@ -155,7 +155,7 @@ final class Fleet {
                 QueueSettings.OnReject.DEAD_LETTER,
                 DeduplicationSettings.NONE,
                 DeliveryLimits.NONE,
-                0);
+                none);
     }
 
     private static Message[] oneMessageForEachBucket() {

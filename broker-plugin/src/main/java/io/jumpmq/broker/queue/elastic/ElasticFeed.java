@@ -74,7 +74,7 @@ public final class ElasticFeed implements Feed {
         this.members = ready.members();
         this.loads = ready.parts().loads();
         this.lag = ready.parts().lag();
-        lag.adopt(settings.limits());
+        lag.adopt(settings);
         this.rule = ready.parts().rule();
         this.claimed = new ClaimedBuckets(buckets, consumers.control());
         this.earlier = ready.parts().earlier();
@@ -87,7 +87,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public void adopt(QueueSettings settings, long nowMillis) {
         limits = new QueueLimits(settings);
-        lag.adopt(settings.limits());
+        lag.adopt(settings);
         ready.adopt(Objects.requireNonNull(settings.elastic()), nowMillis);
     }
 

@@ -137,9 +137,14 @@ public final class ElasticStatistics {
     /** Updates the verdict, the warnings about consumers, and the tenants' figures. To be called every few seconds. */
     public static void review(BucketBacklog backlog, UnackedMessages unacked, long nowMillis) {
         ElasticParts parts = backlog.parts();
-        parts.review().sample(unacked, nowMillis);
+        parts.review().sample(unacked, parts.lag().waitsAsExpected(), nowMillis);
         parts.lag().review(unacked, nowMillis);
         refreshTenants(parts, nowMillis);
+    }
+
+    /** Whether the user has said how long messages wait, and none has waited or been held for longer. Any thread may call it. */
+    public static boolean waitsAsExpected(BucketBacklog backlog) {
+        return backlog.parts().lag().waitsAsExpected();
     }
 
     /** Whether {@link #review} has yet to report the end of a state. Any thread may call it. */
@@ -192,7 +197,8 @@ public final class ElasticStatistics {
                 ? 0
                 : parts.members().roster().assignment().bucketsOf(member.id());
         State healthy = buckets == 0 && !parts.buckets().isFree() ? State.STANDBY : State.ACTIVE;
-        State connected = present != null && present.hangs() ? State.HANGING : healthy;
+        State connected =
+                present != null && present.hangs() && !parts.lag().waitsAsExpected() ? State.HANGING : healthy;
         return new ElasticSnapshot.Member(
                 member.id(),
                 member.named(),

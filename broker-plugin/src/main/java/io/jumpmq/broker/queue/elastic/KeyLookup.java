@@ -122,6 +122,12 @@ public final class KeyLookup {
                 && !ElasticMember.isPassed(entry);
     }
 
+    /** Whether a delivery's consumer has acknowledged a later one, and no message of its bucket is ready. */
+    public boolean delaysNothing(QueueEntry entry) {
+        return ElasticMember.isPassed(entry)
+                && parts.buckets().get(entry.bucket()).count() == 0;
+    }
+
     /** A consumer's member id; in a plain queue, its tag. */
     public static String nameOf(QueueConsumer consumer) {
         ElasticMember member = ElasticMember.of(consumer);

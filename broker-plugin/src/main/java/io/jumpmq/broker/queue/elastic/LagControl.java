@@ -18,7 +18,7 @@ import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.settings.DeliveryLimits;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.OutageFigures;
@@ -78,6 +78,8 @@ public final class LagControl {
 
     private volatile Status status = new Status(Verdict.IDLE, null, null, false);
 
+    private volatile long expectedWaitMillis;
+    private volatile boolean exceedsExpectedWait;
     private volatile long oldestMillis;
     private volatile long troubleSinceMillis;
 
@@ -106,8 +108,21 @@ public final class LagControl {
         this.events = new VerdictEvents(events);
     }
 
-    void adopt(DeliveryLimits limits) {
-        useful.adopt(limits);
+    void adopt(QueueSettings settings) {
+        useful.adopt(settings.limits());
+        expectedWaitMillis = settings.expectedWaitMillis();
+    }
+
+    /** Whether the user has said how long messages wait, and the last verdict found none beyond that. Any thread may call it. */
+    boolean waitsAsExpected() {
+        return expectedWaitMillis > 0 && !exceedsExpectedWait;
+    }
+
+    private boolean exceedsExpectedWait(UnackedMessages unacked, long nowMillis) {
+        return lateMessages.hasWaited(expectedWaitMillis, unacked, nowMillis)
+                || unacked.entries()
+                        .anyMatch(entry ->
+                                entry.unsettledMillis(nowMillis) >= expectedWaitMillis && !unacked.isExtended(entry));
     }
 
     /** Keeps the verdict on a replaced backlog until the next one is reached. */
@@ -191,11 +206,13 @@ public final class LagControl {
                 kind == null ? measured.withNeededConsumers(needed) : Verdict.forWholeQueue(kind, needed, oldest);
         LateMessage late = lateMessages.find(unacked, verdict, nowMillis);
         boolean hasOldMessages = lateMessages.mayBeOld(oldestReady, nowMillis);
+        exceedsExpectedWait = expectedWaitMillis > 0 && exceedsExpectedWait(unacked, nowMillis);
+        Verdict withLate = late == null ? verdict : verdict.with(late);
         status = new Status(
-                late == null ? verdict : verdict.with(late),
+                waitsAsExpected() ? verdict.withExpectedWait() : withLate,
                 interruptions.pause(),
                 interruptions.outage(),
-                hasOldMessages && hasStuckKeys.getAsBoolean());
+                hasOldMessages && !waitsAsExpected() && hasStuckKeys.getAsBoolean());
     }
 
     /** Also sets the number of needed consumers for an interruption. */

@@ -16,7 +16,6 @@ import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.retry.KeyState;
 import io.jumpmq.broker.queue.stats.BacklogTrend;
-import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.TenantFigures;
@@ -35,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LateMessages {
     private static final long STANDSTILL_MILLIS = 60_000;
-
-    /** A delivery that is younger than this is no suspect for a wait of {@link LateMessage#LATE_MILLIS}. */
-    private static final long SUSPECT_MILLIS = 10_000;
 
     private record Candidate(MessageLine line, Verdict.Age age, Obstacle obstacle, boolean isRequested) {
         /** Whether operators know of its cause anyway, so that it must hide no other wait. */
@@ -144,20 +140,23 @@ final class LateMessages {
         boolean isStandstill = !late.isRequested
                 && Math.max(late.age.millis(), unservedMillis) >= STANDSTILL_MILLIS
                 && idleSinceMillis <= nowMillis - STANDSTILL_MILLIS;
-        QueueEntry awaited = awaitedDelivery(late, unacked);
+        QueueEntry awaited = late.obstacle == Obstacle.ORDER ? oldestInBucket(late.line, unacked) : null;
         return new LateMessage(
                 late.age,
                 name.key,
                 name.tenant,
                 late.obstacle,
-                awaited != null && late.obstacle == Obstacle.ORDER ? shortKeyOf(awaited.message()) : null,
+                awaited == null ? null : shortKeyOf(awaited.message()),
                 late.isRequested,
                 trend.isShrinking(nowMillis) && unservedMillis < LateMessage.LATE_MILLIS,
                 isStandstill,
-                awaited != null && awaited.unsettledMillis(nowMillis) >= SUSPECT_MILLIS && !awaited.relayed()
-                        ? new HungMessage(keys.bytesOf(awaited.message()), awaited.position())
-                        : null,
                 null);
+    }
+
+    /** Whether a ready message has waited for this long. A postponed one counts from its due time. */
+    boolean hasWaited(long millis, UnackedMessages unacked, long nowMillis) {
+        return arrivals.ageMillis(buckets.firstUnparkedPosition(), nowMillis) >= millis
+                && new Search(unacked, age -> age.millis() >= millis, nowMillis).run() != null;
     }
 
     /** Whether the message at a position would be late by its age, or may have been under an earlier leader. */
@@ -179,15 +178,6 @@ final class LateMessages {
 
     private LateMessage.Loading progress() {
         return new LateMessage.Loading(inherited.restoredKeys(), backlog.getAsInt());
-    }
-
-    /** The one unsettled delivery that keeps a message; null if there is none, or any of several could let it go. */
-    private @Nullable QueueEntry awaitedDelivery(Candidate late, UnackedMessages unacked) {
-        if (late.obstacle == Obstacle.ORDER) {
-            return oldestInBucket(late.line, unacked);
-        }
-        boolean needsRoom = late.obstacle == Obstacle.CONSUMER || late.obstacle == Obstacle.QUEUE;
-        return needsRoom && unacked.count() == 1 ? unacked.entries().findAny().orElse(null) : null;
     }
 
     /** The oldest unsettled delivery in the line's bucket. A delivery of the message's own key goes first. */

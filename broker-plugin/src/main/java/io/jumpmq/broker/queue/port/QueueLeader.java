@@ -75,6 +75,19 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** See {@code KeptDeadLetters}. Any thread may call it. */
     boolean keepsDeadLetters();
 
+    /** How long the user allows a message to wait or to stay unacknowledged; 0 if that is unknown. Any thread may call it. */
+    default long expectedWaitMillis() {
+        return 0;
+    }
+
+    /**
+     * Whether its ready messages wait on purpose: they are within the expected wait, or the queue only keeps a bounded copy of what
+     * another queue processes. Any thread may call it.
+     */
+    default boolean waitsAsExpected() {
+        return false;
+    }
+
     /** Null unless this is a plain queue on a ring, and something troubles it. Any thread may call it. */
     @Nullable RingQueueStatus ringStatus();
 
@@ -86,7 +99,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /**
      * Since when this leader has had no consumer, no {@code basic.get} and no operator's pause; {@link Long#MAX_VALUE}
-     * while it has a consumer or is paused. Any thread may call it.
+     * while it has a consumer, is paused or {@linkplain #waitsAsExpected needs none yet}. Any thread may call it.
      */
     long unusedSinceMillis();
 

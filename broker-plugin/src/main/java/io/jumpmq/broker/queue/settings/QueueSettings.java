@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param elastic null unless the queue is elastic
  * @param onReject what the argument or the policy asks for; {@link #retriesRejects} says what applies
  * @param limits the limits on the deliveries to all consumers together
- * @param expectedWaitMillis how long a message may normally wait or stay unacknowledged; 0 if the user has not said so.
- *     It affects only what the queue reports
+ * @param statedWaitMillis the value of {@code expected-wait}; {@link #expectedWaitMillis} says what applies
  */
 public record QueueSettings(
         boolean quorum,
@@ -52,7 +51,7 @@ public record QueueSettings(
         OnReject onReject,
         DeduplicationSettings deduplication,
         DeliveryLimits limits,
-        long expectedWaitMillis) {
+        OptionalLong statedWaitMillis) {
 
     /** A queue that is not elastic. */
     public QueueSettings(
@@ -92,7 +91,7 @@ public record QueueSettings(
                 OnReject.DEAD_LETTER,
                 DeduplicationSettings.NONE,
                 DeliveryLimits.NONE,
-                0);
+                OptionalLong.empty());
     }
 
     /** What is dropped or refused when a queue is full. */
@@ -116,6 +115,19 @@ public record QueueSettings(
     /** Whether a reject without requeue is a failure to retry. That needs a delay, or the message would loop at full speed. */
     public boolean retriesRejects() {
         return onReject == OnReject.RETRY && retry.delays(true);
+    }
+
+    /**
+     * How long a message of an elastic queue or of a ring's queue may normally wait or stay unacknowledged; 0 if that is unknown. It
+     * affects only what the queue reports. An elastic queue's consumer timeout does not count, because it is that queue's cure for a hang.
+     */
+    public long expectedWaitMillis() {
+        return statedWaitMillis.orElse(elastic == null ? consumerTimeoutMillis.orElse(0) : 0);
+    }
+
+    /** Whether a length limit or a TTL keeps the queue from growing while it has no consumer. */
+    public boolean isBounded() {
+        return maxLength.isPresent() || maxLengthBytes.isPresent() || messageTtlMillis.isPresent();
     }
 
     /** Whether a length limit may refuse a new message. */

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param isRequested whether a pause, a limit or a delay that an operator or a worker has asked for explains the wait
  * @param isShrinking whether the queue's backlog has last changed by getting smaller, and that was not long ago
  * @param isStandstill whether consumers have had room for a minute and got nothing, and no request explains that
- * @param suspect the running job that it waits for, if that is one job and has lasted for some time; else null
  * @param loading null unless it waits because the queue is reading the backlog that it has inherited
  */
 @SuppressWarnings("ArrayRecordComponent") // The key is never changed, and these records are not compared.
@@ -26,7 +25,6 @@ public record LateMessage(
         boolean isRequested,
         boolean isShrinking,
         boolean isStandstill,
-        @Nullable HungMessage suspect,
         @Nullable Loading loading) {
     /** A queue keeps up only if no message has waited this long. No estimate changes it. */
     public static final long LATE_MILLIS = 30_000;
@@ -41,7 +39,7 @@ public record LateMessage(
 
     /** It names no key, because the oldest message that has not been read may turn out to be postponed. */
     public static LateMessage whileLoading(Verdict.Age age, Loading progress) {
-        return new LateMessage(age, null, null, Obstacle.SORTING, null, false, false, false, null, progress);
+        return new LateMessage(age, null, null, Obstacle.SORTING, null, false, false, false, progress);
     }
 
     /** Whether it counts only because the leader has inherited it, and has not seen that backlog move. */

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
  * users who may read the queue may see them.
  *
  * @param hotKey null unless a message is late, and one key has over half of the oldest waiting messages
- * @param standsStill whether the queue has several messages, and consumers have finished none for 30 s
+ * @param standsStill whether the queue has had more messages than hung ones for 30 s, and consumers have finished none
  */
 @SuppressWarnings("ArrayRecordComponent") // The keys are never changed, and these records are not compared.
 public record RingQueueStatus(
         String ring, @Nullable Hang hang, @Nullable LateMessage late, byte @Nullable [] hotKey, boolean standsStill) {
     /**
-     * The time for which a consumer may hold a message. A review notices a delivery up to 2 s after it, and the end of
+     * The time for which a consumer may hold a message, unless the queue expects a longer wait. A review notices a delivery up to 2 s after it, and the end of
      * this time up to 2 s later, so the problem is listed within a minute.
      */
     public static final long HELD_MILLIS = 55_000;
@@ -23,8 +23,9 @@ public record RingQueueStatus(
      *
      * @param consumerTag null if a client has fetched the message
      * @param isHeld false while the message waits for its next delivery, as after a consumer timeout
+     * @param isPassed whether its consumer goes on with later messages, and the same is true of all others that hang
      * @param deliveries how many of its deliveries have been watched
-     * @param again null unless the message is redelivered, nothing else seems to cause the hang, and a skip can reach it
+     * @param again null unless the message has had a redelivery for as long as the queue allows, nothing else seems to cause the hang, and a skip can reach it
      * @param count the number of messages that hang
      */
     public record Hang(
@@ -33,6 +34,7 @@ public record RingQueueStatus(
             long sinceMillis,
             @Nullable String consumerTag,
             boolean isHeld,
+            boolean isPassed,
             int deliveries,
             @Nullable HungMessage again,
             int count) {}

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue or on a ring, unacknowledged for too long
  * @param overdueKeys those of them that are unacknowledged for too long
+ * @param areOverduePassed whether there are such keys, their consumers have gone on to later messages, and nothing waits for them
  * @param hangsAgain the oldest overdue delivery whose message is redelivered and to blame for the hang; null if none is
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
  * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record StuckFigures(
         int stuckKeys,
         int overdueKeys,
+        boolean areOverduePassed,
         @Nullable HungMessage hangsAgain,
         int crashingKeys,
         int parkedKeys,
@@ -27,6 +29,42 @@ public record StuckFigures(
         long parkedMessages,
         int heldBuckets,
         long oldestSinceMillis) {
+    /** Statistics in which no overdue key is passed. */
+    public StuckFigures(
+            int stuckKeys,
+            int overdueKeys,
+            @Nullable HungMessage hangsAgain,
+            int crashingKeys,
+            int parkedKeys,
+            int pausedKeys,
+            int postponedKeys,
+            long parkedMessages,
+            int heldBuckets,
+            long oldestSinceMillis) {
+        this(
+                stuckKeys,
+                overdueKeys,
+                false,
+                hangsAgain,
+                crashingKeys,
+                parkedKeys,
+                pausedKeys,
+                postponedKeys,
+                parkedMessages,
+                heldBuckets,
+                oldestSinceMillis);
+    }
+
+    /**
+     * Whether the keys need no operator yet. Either consumers only hold them while they work on others, or they are retried within
+     * the queue's expected wait. A paused key, or a message that crashes consumers, is no matter of time.
+     */
+    public boolean areHarmless(long expectedWaitMillis, long nowMillis) {
+        return overdueKeys > 0
+                ? areOverduePassed && overdueKeys == stuckKeys
+                : pausedKeys == 0 && crashingKeys == 0 && oldestAgeMillis(nowMillis) < expectedWaitMillis;
+    }
+
     /** The age of the oldest stuck key; 0 if there is none. */
     public long oldestAgeMillis(long nowMillis) {
         return Math.max(0, nowMillis - oldestSinceMillis);

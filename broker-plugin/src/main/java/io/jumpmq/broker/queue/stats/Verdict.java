@@ -96,6 +96,24 @@ public record Verdict(
         /** An outage has ended, and the consumers are clearing its backlog. */
         RECOVERING;
 
+        /** Whether its only harm is that messages wait, which the user may expect. */
+        public boolean isAboutWaits() {
+            return switch (this) {
+                case KEEPS_UP, FAILING_MEMBER, FREQUENT_FAILURES, PAUSED, LIMITED, BACKING_OFF, OUTAGE, RECOVERING ->
+                    false;
+                case BEHIND,
+                        HOT_KEY,
+                        NO_KEY,
+                        SLOW_MEMBER,
+                        BUSY_MEMBER,
+                        STUCK_KEYS,
+                        NEEDS_CONSUMERS,
+                        NO_CONSUMERS,
+                        NO_PREFETCH_LIMIT,
+                        HIGH_PREFETCH -> true;
+            };
+        }
+
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -108,6 +126,11 @@ public record Verdict(
     public Verdict withStuckKeys(boolean hasOverdueKeys) {
         boolean awaitsHang = kind == Kind.BEHIND && hasOverdueKeys && late != null && late.waitsFor() == Obstacle.ORDER;
         return kind == Kind.KEEPS_UP || awaitsHang ? withKind(Kind.STUCK_KEYS) : this;
+    }
+
+    /** This verdict for a queue whose messages wait no longer than its user expects. Only failures and interruptions still count. */
+    public Verdict withExpectedWait() {
+        return kind.isAboutWaits() ? forWholeQueue(Kind.KEEPS_UP, neededConsumers, lag) : this;
     }
 
     /** A verdict that names no member. */

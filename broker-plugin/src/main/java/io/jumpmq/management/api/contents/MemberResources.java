@@ -84,7 +84,7 @@ public final class MemberResources {
 
     private Object members(Call call, QueueRecord queue, ElasticSnapshot now) {
         Map<String, @Nullable Object> document = MemberDocuments.members(node.name(), queue, now);
-        Map<String, @Nullable Object> verdict = VerdictDocument.of(now, queue, mayRead(call, queue));
+        Map<String, @Nullable Object> verdict = VerdictDocument.of(now);
         verdict.put("kind", VerdictDocument.kind(now.figures().verdict(), node, queue));
         Explanation.insteadOf(now.figures().verdict(), node, queue).ifPresent(state -> {
             verdict.put("summary", state.summary());

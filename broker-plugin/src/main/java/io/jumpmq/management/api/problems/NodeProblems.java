@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The problems of whole nodes. */
 final class NodeProblems {
+    private static final String BEFORE_A_PURGE =
+            " A shovel to another broker also empties a queue, and keeps its messages. A purge drops them.";
+
     static final String CLUSTER_STATUS = "jumpmq cluster status";
     private static final String LONGEST_QUEUES = "jumpmq ctl list_queues name messages message_bytes memory";
     private static final double MEBIBYTE = 1 << 20;
@@ -103,7 +106,7 @@ final class NodeProblems {
                                 + Problem.counted(1 + millisLeft / 60_000, "minute") + ".");
         return Optional.of(new Problem("node", null, node.name())
                 .is(ProblemKind.DISK_LOW, conditions.diskShortageMillis(), cause)
-                .next("Consume or purge the longest queues, or free disk space.", LONGEST_QUEUES));
+                .next("Consume the longest queues, or free disk space." + BEFORE_A_PURGE, LONGEST_QUEUES));
     }
 
     Map<String, @Nullable Object> ofSilentNode(MemberState member, NodeConditions conditions) {
@@ -148,8 +151,8 @@ final class NodeProblems {
         return new Problem("node", null, String.valueOf(alarm.get("node")))
                 .is(isMemory ? ProblemKind.MEMORY_ALARM : ProblemKind.DISK_ALARM, ageMillis, cause)
                 .next(
-                        "Consume or purge the longest queues, or "
-                                + (isMemory ? "raise vm_memory_high_watermark." : "free disk space."),
+                        "Consume the longest queues, or "
+                                + (isMemory ? "raise vm_memory_high_watermark." : "free disk space.") + BEFORE_A_PURGE,
                         LONGEST_QUEUES);
     }
 }

@@ -1,12 +1,10 @@
 package io.jumpmq.management.api.status;
 
 import io.jumpmq.broker.queue.settings.Balance;
-import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.api.common.KeyFields;
-import io.jumpmq.management.api.common.NextCommand;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Tells operators which message of a queue has waited too long, and for what. */
 public final class LateMessageDocument {
     static final String DISK_ADVICE = "Check the node's disk, and whether unacknowledged messages take its memory."
-            + " If the disk of a node with this queue is full, free space there, or consume or purge other queues.";
+            + " If the disk of a node with this queue is full, free space there, or consume other queues.";
 
     /** A longer key is cut in a sentence. The document has all of it. */
     private static final int MAX_QUOTED = 80;
@@ -116,12 +114,8 @@ public final class LateMessageDocument {
                 };
     }
 
-    /**
-     * What the operator should do about a late message.
-     *
-     * @param skip the command that skips its suspect; null if it has none, or the user may not see keys
-     */
-    static String remedy(LateMessage late, Balance balance, @Nullable NextCommand skip) {
+    /** What the operator should do about a late message. */
+    static String remedy(LateMessage late, Balance balance) {
         if (late.loading() != null) {
             return "Wait: deliveries resume by themselves. A restart or another change of leader"
                     + " would begin the loading again.";
@@ -134,36 +128,20 @@ public final class LateMessageDocument {
                         : "Check the service behind this tenant.";
             case GATE -> "Let the queues that have lost keys finish their older messages.";
             case MEMORY -> QueueProblems.KEY_MEMORY_ADVICE;
-            case ORDER -> "Find that delivery among the running ones. " + hangAdvice(skip);
+            case ORDER -> "Find that delivery among the running ones. " + VerdictDocument.HANG_ADVICE;
             case QUEUE ->
                 late.isRequested()
                         ? "Resume the queue or raise its limit, unless this wait is intended."
-                        : "Let the consumers finish their running deliveries. " + hangAdvice(skip);
+                        : "Let the consumers finish their running deliveries. " + VerdictDocument.HANG_ADVICE;
             case CONSUMER ->
                 "Add consumers or make them faster, and check the running deliveries."
                         + (balance.movesByLag()
                                 ? ""
                                 : " Set the policy key balance to auto, so that any consumer with room can take it.")
-                        + " " + hangAdvice(skip);
+                        + " " + VerdictDocument.HANG_ADVICE;
             case NONE ->
                 "If this lasts while consumers are idle, it is a fault of the broker: move the queue's leader, or restart its node.";
         };
-    }
-
-    /** The command is in parentheses, because its names may need quotes of their own. */
-    private static String hangAdvice(@Nullable NextCommand skip) {
-        return "If a job hangs, restart its consumer once. Kill the consumer's process if it does not stop."
-                + " If the hang returns, a message causes it: skip that message "
-                + (skip == null ? "with 'jumpmq queues skip', by the key of its running delivery" : "(" + skip + ")")
-                + ". A consumer with one handler then needs another restart.";
-    }
-
-    /** The running job that the advice proposes to skip if it hangs again; null if there is none. */
-    static @Nullable HungMessage suspect(Verdict verdict) {
-        LateMessage late = verdict.late();
-        return late != null && decidesAdvice(verdict) && !(late.waitsFor() == Obstacle.QUEUE && late.isRequested())
-                ? late.suspect()
-                : null;
     }
 
     /** The {@code jumpmq queues} command that shows what the message waits for. */

@@ -29,8 +29,8 @@ public enum ProblemKind {
     FREQUENT_FAILURES(Severity.WARNING),
     FAILING_MEMBER(Severity.WARNING),
     REQUESTS_REFUSED(Severity.WARNING),
-    STUCK_KEYS(Severity.WARNING),
-    HANGING(Severity.WARNING, Severity.CRITICAL),
+    STUCK_KEYS(Severity.INFO, Severity.WARNING),
+    HANGING(Severity.INFO, Severity.CRITICAL),
     DROPPING(Severity.CRITICAL),
     DEAD_LETTERING(Severity.WARNING),
     DEAD_LETTERS_WAITING(Severity.WARNING),
@@ -71,7 +71,7 @@ public enum ProblemKind {
         CRITICAL,
         /** Some messages are late, or messages will stop or be at risk unless an operator acts. */
         WARNING,
-        /** Messages wait for a reason that an operator has chosen, or that passes by itself. */
+        /** Messages wait for a reason that an operator or the application has chosen, or that passes by itself. */
         INFO;
 
         public String text() {

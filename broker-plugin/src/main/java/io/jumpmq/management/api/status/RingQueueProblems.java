@@ -27,17 +27,18 @@ public final class RingQueueProblems {
     public static final String SEQUENCE = "sequence";
 
     private static final String RESTART =
-            "Stop that consumer's process, by force if necessary, and start it again. Its messages"
+            "If the handler hangs, stop that consumer's process, by force if necessary, and start it again. Its messages"
                     + " then return in order. Do not only close its connection or add a consumer: the handler could finish after"
-                    + " later messages of its key. If the job is only long, wait.";
+                    + " later messages of its key.";
+
+    /** Each restart begins a long job or a batch again, and brings its messages closer to their delivery limit. */
     private static final String INTERRUPTED =
             "Its deliveries have ended without an acknowledgement. If the consumer keeps crashing or timing out, find the"
-                    + " cause in its log. Otherwise: ";
+                    + " cause in its log. Otherwise leave it running: this row has the next step once a redelivery has lasted as long as"
+                    + " the queue allows. If several messages hang, check the service behind the consumers.";
+
     private static final String LONG_JOBS =
-            " If the consumer runs its messages in parallel and they only take long, let it extend each job.";
-    private static final String SKIP =
-            "A redelivered message hangs. If a restart of the consumer has not helped and its service works,"
-                    + " skip that message, and restart the consumer again. The later messages of its key then run without it.";
+            "If the consumer runs its messages in parallel and they only take long, let it extend each job.";
     private static final String MORE_CAPACITY =
             "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
                     + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
@@ -61,26 +62,29 @@ public final class RingQueueProblems {
     Map<String, @Nullable Object> hanging(Hang hang, boolean isHeldBack) {
         boolean isAcute = status.standsStill() && !isHeldBack;
         QueueFigures figures = leader.figures();
-        String holder = hang.consumerTag() == null ? "A client" : "The consumer '" + hang.consumerTag() + "'";
         String cause = VerdictDocument.sentences(
-                holder + " has not acknowledged a message"
-                        + (showsKeys ? " of the key " + LateMessageDocument.quoted(hang.key()) : "") + ".",
+                (hang.consumerTag() == null ? "A client" : "A consumer") + " has not acknowledged a message"
+                        + (showsKeys ? " of the key " + LateMessageDocument.quoted(hang.key()) : "")
+                        + (hang.isPassed() ? ", but goes on with later ones." : "."),
                 hang.deliveries() > 1 ? "That message has had " + hang.deliveries() + " deliveries." : "",
                 hang.count() > 1 ? "In all, " + counted(hang.count(), "message") + " hang." : "",
                 isAcute
                         ? "This queue of the ring '" + status.ring() + "' stands still, with "
                                 + counted((long) figures.ready() + figures.unacknowledged(), "message") + "."
                         : "");
-        Problem problem = problem().is(ProblemKind.HANGING, isAcute, nowMillis - hang.sinceMillis(), cause);
+        long ageMillis = nowMillis - hang.sinceMillis();
+        Severity severity = isAcute ? Severity.CRITICAL : hang.isPassed() ? Severity.INFO : Severity.WARNING;
+        Problem problem = problem().is(ProblemKind.HANGING, severity, ageMillis, cause);
         if (showsKeys) {
             problem.with(SEQUENCE, Sequences.of(queue, hang.position()));
         }
+        String innocent = WaitAdvice.ofHeld(queue, ageMillis);
         HungMessage again = hang.again();
         return again == null
                 ? problem.next(
-                        (hang.deliveries() > 1 ? INTERRUPTED : "") + RESTART,
+                        VerdictDocument.sentences(innocent, hang.deliveries() > 1 ? INTERRUPTED : RESTART),
                         reading(hang.isHeld() ? "running" : "stuck"))
-                : problem.next(SKIP, showsKeys ? QueueProblems.offerSkip(problem, queue, again) : reading("stuck"));
+                : SkipAdvice.complete(problem, innocent, queue, again, showsKeys);
     }
 
     /** The row for a late message that no other row explains. */
@@ -88,11 +92,12 @@ public final class RingQueueProblems {
         QueueFigures figures = leader.figures();
         String backlog = "This queue of the ring '" + status.ring() + "' has "
                 + counted((long) figures.ready() + figures.unacknowledged(), "message");
+        String innocent = WaitAdvice.ofWaiting(queue, late.age().millis());
         long unusedMillis = nowMillis - leader.unusedSinceMillis();
         if (!isRetiring && figures.ready() > 0 && unusedMillis >= Problem.WAIT_MILLIS) { // It is behind an exchange.
             return problem()
                     .is(ProblemKind.NO_CONSUMERS, true, unusedMillis, backlog + " and no consumer.")
-                    .next("Start its consumer.", showRing());
+                    .next(VerdictDocument.sentences("Start its consumer.", innocent), showRing());
         }
         Problem problem = problem().with("late_message", LateMessageDocument.of(late, showsKeys));
         if (late.waitsFor() == Obstacle.QUEUE) {
@@ -118,14 +123,18 @@ public final class RingQueueProblems {
             return problem.next("The queue retires. Speed up the consumers of the ring's other queues.", showRing());
         } else if (status.standsStill()) {
             return problem.next(
-                    "Check that its consumer runs and reads its connection. If no long job explains the wait, restart it.",
+                    VerdictDocument.sentences(
+                            "Check that its consumer runs and reads its connection. If no long job or batch explains the wait, restart it once.",
+                            innocent),
                     reading("running"));
         }
         return problem.next(
-                (hotKey == null
+                VerdictDocument.sentences(
+                        hotKey == null
                                 ? MORE_CAPACITY
-                                : "No weight splits a key. Make the consumer faster, or publish with a finer key.")
-                        + (late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : ""),
+                                : "No weight splits a key. Make the consumer faster, or publish with a finer key.",
+                        late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : "",
+                        late.isShrinking() ? "" : innocent),
                 showRing().with("--observed"));
     }
 

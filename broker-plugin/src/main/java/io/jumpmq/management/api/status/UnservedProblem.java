@@ -40,6 +40,9 @@ public final class UnservedProblem {
         String backlog = " has " + Problem.counted(queue.messages(), "message") + " and no consumer";
         String ofRing = "This queue of the ring '" + queue.exchange() + "'" + backlog;
         String expiry = queue.isExpiryDeferred() ? " It does not expire until it is empty." : "";
+        String innocent = queue.lacksExpectedWait()
+                ? " " + WaitAdvice.ofWaiting(queue.vhost(), queue.name(), queue.millis())
+                : "";
         return switch (queue.state()) {
             case ABANDONED ->
                 problem.is(
@@ -48,7 +51,7 @@ public final class UnservedProblem {
                                 ofRing + ", while other queues have consumers." + expiry)
                         .next(
                                 "Start its consumer. If that is gone for good, retire the queue: its messages move"
-                                        + " to the ring's other queues, in order.",
+                                        + " to the ring's other queues, in order." + innocent,
                                 UnservedQueues.retirement(queue));
             case RETIRED ->
                 problem.is(
@@ -82,11 +85,13 @@ public final class UnservedProblem {
                                 ofRing
                                         + ". Whether the ring's other queues have consumers is unknown, because a node has not reported."
                                         + expiry)
-                        .next("Start its consumer.", new NextCommand("ring show", queue.vhost(), queue.exchange()));
+                        .next(
+                                "Start its consumer." + innocent,
+                                new NextCommand("ring show", queue.vhost(), queue.exchange()));
             case RING_UNSERVED ->
                 problem.is(ProblemKind.NO_CONSUMERS, true, queue.millis(), ofRing + "." + expiry)
                         .next(
-                                "Start the ring's consumers.",
+                                "Start the ring's consumers." + innocent,
                                 new NextCommand("ring show", queue.vhost(), queue.exchange()));
         };
     }

@@ -60,7 +60,8 @@ public final class UnservedQueues {
             State state,
             long messages,
             long millis,
-            boolean isExpiryDeferred) {}
+            boolean isExpiryDeferred,
+            boolean lacksExpectedWait) {}
 
     private final List<Queue> all = new ArrayList<>();
     private final Map<List<String>, List<Queue>> abandonedByRing;
@@ -81,7 +82,8 @@ public final class UnservedQueues {
                     state(queue, served.contains(ring) ? State.ABANDONED : otherwise),
                     Listing.number(queue, "messages"),
                     Listing.number(queue, "milliseconds"),
-                    Boolean.TRUE.equals(queue.get("expiry_deferred"))));
+                    Boolean.TRUE.equals(queue.get("expiry_deferred")),
+                    Boolean.TRUE.equals(queue.get("lacks_expected_wait"))));
         }
         omitted = parts.stream()
                 .mapToLong(part -> Listing.number(Listing.map(part.document()), "omitted"))
@@ -150,6 +152,7 @@ public final class UnservedQueues {
                 "new_leader", !one.isUnserved(),
                 "messages", one.figures().ready(),
                 "expiry_deferred", vhost != null && vhost.defersExpiry(one.queue()),
+                "lacks_expected_wait", !WaitAdvice.isStated(one.queue()),
                 "milliseconds", one.unusedMillis());
     }
 

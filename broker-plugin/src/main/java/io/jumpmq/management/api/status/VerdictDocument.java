@@ -3,19 +3,16 @@ package io.jumpmq.management.api.status;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticLoad.HotKey;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
-import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
-import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.management.api.connections.QueueClients;
 import io.jumpmq.management.node.Node;
 import java.time.Instant;
@@ -36,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VerdictDocument {
     /**
-     * A restart comes first, because it loses no message. It cures all hangs that no message has caused. Further restarts
-     * would only pass the message on, and start its time again before it is listed.
+     * A restart comes first, because it loses no message. It cures all hangs that no message has caused. Further restarts would only
+     * start the message's time again, and bring it closer to its delivery limit.
      */
-    static final String HANG_ADVICE = "If a handler hangs, restart its consumer once. If the hang returns, a message"
-            + " causes it: leave that consumer running until the key is listed as stuck, which takes "
-            + KeyOperations.OVERDUE_MILLIS / 1000
-            + " s, and skip the message. A consumer with one handler then needs another restart.";
+    static final String HANG_ADVICE =
+            "If a handler hangs, restart its consumer once, and kill the process if it does not stop."
+                    + " If the hang returns, leave that consumer running: the list of problems has the next step once the redelivery has"
+                    + " lasted as long as the queue allows.";
 
     static final String BACKS_OFF = "The queue backs off at a consumer's request.";
     static final String BACK_OFF_ADVICE =
@@ -57,23 +54,13 @@ public final class VerdictDocument {
 
     private VerdictDocument() {}
 
-    /**
-     * The verdict with its advice.
-     *
-     * @param showsNames whether the user may read the queue
-     */
-    public static Map<String, @Nullable Object> of(ElasticSnapshot now, QueueRecord queue, boolean showsNames) {
-        HungMessage suspect =
-                showsNames ? LateMessageDocument.suspect(now.figures().verdict()) : null;
-        return of(now, suspect == null ? null : QueueProblems.skip(queue, suspect));
-    }
-
-    static Map<String, @Nullable Object> of(ElasticSnapshot now, @Nullable NextCommand skip) {
+    /** The verdict with its advice. */
+    public static Map<String, @Nullable Object> of(ElasticSnapshot now) {
         Verdict verdict = now.figures().verdict();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("kind", verdict.kind().text());
         map.put("summary", summary(now.figures(), member(verdict, now), hotKey(verdict, now)));
-        map.put("advice", advice(now.figures(), now.load().balance(), skip));
+        map.put("advice", advice(now.figures(), now.load().balance()));
         map.put("needed_consumers", verdict.neededConsumers());
         map.put("lag_milliseconds", verdict.lagMillis());
         map.put("member", verdict.member());
@@ -220,9 +207,9 @@ public final class VerdictDocument {
         return "A key in bucket " + verdict.bucket();
     }
 
-    private static String advice(ElasticFigures figures, Balance balance, @Nullable NextCommand skip) {
+    private static String advice(ElasticFigures figures, Balance balance) {
         Verdict verdict = figures.verdict();
-        String remedy = remedy(figures, balance, skip);
+        String remedy = remedy(figures, balance);
         return switch (verdict.kind()) {
             case KEEPS_UP -> remedy;
             case STUCK_KEYS -> sentences(remedy, "'jumpmq queues stuck' lists the stuck ones.");
@@ -238,12 +225,12 @@ public final class VerdictDocument {
         return Stream.of(sentences).filter(one -> !one.isEmpty()).collect(Collectors.joining(" "));
     }
 
-    /** What the operator should do. See {@link LateMessageDocument#remedy} for the command. */
-    static String remedy(ElasticFigures figures, Balance balance, @Nullable NextCommand skip) {
+    /** What the operator should do. */
+    static String remedy(ElasticFigures figures, Balance balance) {
         Verdict verdict = figures.verdict();
         return sentences(
                 LateMessageDocument.decidesAdvice(verdict)
-                        ? LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance, skip)
+                        ? LateMessageDocument.remedy(Objects.requireNonNull(verdict.late()), balance)
                         : "",
                 remedyForKind(figures, balance));
     }

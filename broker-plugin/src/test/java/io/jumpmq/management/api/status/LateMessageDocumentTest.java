@@ -27,7 +27,6 @@ class LateMessageDocumentTest {
                 false,
                 isShrinking,
                 isStandstill,
-                null,
                 null);
     }
 
@@ -67,7 +66,7 @@ class LateMessageDocumentTest {
     @CsvSource({"29999, INFO", "30000, WARNING"})
     void anInheritedMessageIsInformationUntilItHasWaitedForThisLeader(long millis, Severity severity) {
         LateMessage inherited = new LateMessage(
-                new Verdict.Age(millis, true), null, null, Obstacle.CONSUMER, null, false, false, false, null, null);
+                new Verdict.Age(millis, true), null, null, Obstacle.CONSUMER, null, false, false, false, null);
 
         assertThat(QueueProblems.severity(Verdict.IDLE.with(inherited), 2)).isEqualTo(severity);
     }
@@ -94,9 +93,10 @@ class LateMessageDocumentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ORDER", "QUEUE", "CONSUMER"})
-    void aWaitForARunningJobEndsWithASkipIfThatJobHangsAgain(Obstacle obstacle) {
-        assertThat(LateMessageDocument.remedy(late(null, obstacle, false, false), Balance.AUTO, null))
-                .contains("restart its consumer once.", "Kill the consumer's process", "'jumpmq queues skip'");
+    void aWaitForARunningJobGetsOneRestartAndNoSkip(Obstacle obstacle) {
+        assertThat(LateMessageDocument.remedy(late(null, obstacle, false, false), Balance.AUTO))
+                .contains("restart its consumer once", "kill the process")
+                .doesNotContain("skip");
     }
 
     @Test

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The rules by which one row of a queue hides another. Each case names some facts, and the kinds of the rows that they
@@ -76,7 +77,11 @@ class QueueProblemsTest {
                 new NodeStorage.Volatile(),
                 new SimulatedNode.Shape(1, 1 << 24, 1 << 24, loops -> placement));
         for (String type : List.of("classic", "elastic")) {
-            List.of("", "-old", "-waiting", "-retiring").forEach(role -> declareQueue(type + role, type));
+            List.of("", "-old", "-waiting", "-retiring")
+                    .forEach(role -> declareQueue(type + role, Map.of("x-queue-type", type)));
+            declareQueue(
+                    type + "-lettering",
+                    Map.of("x-queue-type", type, "x-dead-letter-exchange", "", "x-expected-wait", 1));
         }
         node.pause(node.loops().get(0), true); // The queues then end neither a wait nor a retirement.
         for (String type : List.of("classic", "elastic")) {
@@ -87,8 +92,8 @@ class QueueProblemsTest {
         }
     }
 
-    private void declareQueue(String name, String type) {
-        FieldTable arguments = FieldTable.of(Map.of("x-queue-type", type));
+    private void declareQueue(String name, Map<String, Object> given) {
+        FieldTable arguments = FieldTable.of(given);
         run(new Command.DeclareQueue(
                 VHOST, name, true, false, false, arguments, node.broker().operator()));
     }
@@ -127,22 +132,11 @@ class QueueProblemsTest {
 
     private LateMessage late() {
         Obstacle obstacle = Obstacle.valueOf(facts.getOrDefault("late", "NONE"));
-        HungMessage suspect =
-                is("suspect") ? new HungMessage(facts.get("suspect").getBytes(UTF_8), 7) : null;
         return is("loading")
                 ? LateMessage.whileLoading(AGE, new LateMessage.Loading(40_000, 160_000))
                 : is("late")
                         ? new LateMessage(
-                                AGE,
-                                null,
-                                null,
-                                obstacle,
-                                null,
-                                is("requested"),
-                                false,
-                                is("standstill"),
-                                suspect,
-                                null)
+                                AGE, null, null, obstacle, null, is("requested"), false, is("standstill"), null)
                         : null;
     }
 
@@ -158,29 +152,51 @@ class QueueProblemsTest {
                 2, 0, 0, 0, 0, 0, -1, 0, List.of(), verdict, 0, 0, Failures.NONE, null, outage, tenants, null);
     }
 
+    private HungMessage again() {
+        return is("again") ? new HungMessage(facts.get("again").getBytes(UTF_8), 7) : null;
+    }
+
     private RingQueueStatus ringStatus() {
-        RingQueueStatus.Hang hang =
-                is("hang") ? new RingQueueStatus.Hang(new byte[1], 0, 0, "worker", !is("returned"), 1, null, 1) : null;
+        RingQueueStatus.Hang hang = is("hang")
+                ? new RingQueueStatus.Hang(
+                        new byte[1], 0, 0, "worker", !is("returned"), is("passed"), 1 + count("restarted"), again(), 1)
+                : null;
         return is("hang") || is("late") ? new RingQueueStatus("ring", hang, late(), null, is("standstill")) : null;
     }
 
     private void replaceStatistics(QueueLeader leader) {
         int ready = 1 - count("empty");
+        long expectedMillis = Long.parseLong(facts.getOrDefault("expects", "0"));
         int dead = count("undeliverable-dead-letter");
         var counters = leader.figures().counters();
         int stuckKeys = Math.max(count("stuck"), count("overdue"));
-        StuckFigures stuck = new StuckFigures(stuckKeys, count("overdue"), null, 0, 0, 0, 0, 0, 0, 0);
+        StuckFigures stuck = new StuckFigures(
+                stuckKeys,
+                count("overdue"),
+                is("passed"),
+                again(),
+                count("crashing"),
+                0,
+                count("paused-key"),
+                0,
+                0,
+                0,
+                node.nowMillis() - AGE.millis());
         results.put("keys", replacing(KeyOperations.class, leader.keys(), Map.of("figures", stuck)));
         results.put(
                 "figures",
                 new QueueFigures(
                         ready, 0, 0, 0, 0, dead, 0, 0, 0, 0, is("stopped"), count("consumer"), null, counters));
-        results.put("deadLettersFailSinceMillis", 0L);
+        results.put("deadLettersFailSinceMillis", node.nowMillis() - AGE.millis());
         results.put("unusedSinceMillis", Long.MAX_VALUE);
         results.put("keepsDeadLetters", is("kept-dead-letter"));
         results.put("pausePeriod", is("paused") ? new PausePeriod(0, Long.MAX_VALUE) : null);
         results.put("backOffMillis", is("back-off") ? OptionalLong.of(1_000) : OptionalLong.empty());
-        results.put("retirementProgress", new RetirementProgress(0, 1, is("blocked") ? "no room" : null, 60_000));
+        results.put(
+                "retirementProgress",
+                new RetirementProgress(0, 1, is("blocked") ? "no room" : null, 60_000, expectedMillis));
+        results.put("expectedWaitMillis", expectedMillis);
+        results.put("waitsAsExpected", is("as-expected"));
         results.put("elasticFigures", is("verdict") ? elasticFigures() : null);
         results.put("ringStatus", ringStatus());
     }
@@ -193,7 +209,7 @@ class QueueProblemsTest {
             String[] parts = fact.split("=", 2);
             facts.put(parts[0], parts[parts.length - 1]);
         }
-        String role = is("retiring") ? "-retiring" : is("ring-wait") ? "-waiting" : "";
+        String role = is("retiring") ? "-retiring" : is("ring-wait") ? "-waiting" : is("lettering") ? "-lettering" : "";
         QueueRecord queue = node.vhost().requireQueue((is("verdict") ? "elastic" : "classic") + role);
         QueueLeader leader = (QueueLeader) queue.port();
         replaceStatistics(leader);
@@ -230,17 +246,94 @@ class QueueProblemsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ORDER", "QUEUE", "CONSUMER"})
-    void theAdviceNamesTheJobToSkipOnlyToAUserWhoMayReadIt(Obstacle obstacle) {
-        String given = "verdict=BEHIND suspect=-it's<b>$(x) late=" + obstacle;
-        String sequence = Sequences.of(node.vhost().requireQueue("elastic"), 7);
+    @CsvSource({"verdict=STUCK_KEYS overdue, elastic-lettering", "hang, classic-lettering"})
+    void theCommandNamesTheMessageToSkipOnlyToAUserWhoMayReadIt(String hang, String queue) {
+        String given = hang + " lettering again=-it's<b>$(x)";
+        String sequence = Sequences.of(node.vhost().requireQueue(queue), 7);
 
         Map<String, Object> row = documents(given).get(0);
-        assertThat((String) row.get("advice"))
-                .contains("(jumpmq queues skip --sequence " + sequence + " -- elastic '-it'\\''s<b>$(x)')");
-        assertThat(row.get("skip")).isEqualTo(Map.of("hex", "2d697427733c623e24287829", "sequence", sequence));
+        assertThat(row)
+                .containsEntry(
+                        "command", "jumpmq queues skip --sequence " + sequence + " -- " + queue + " '-it'\\''s<b>$(x)'")
+                .containsEntry("skip", Map.of("hex", "2d697427733c623e24287829", "sequence", sequence));
 
         assertThat(documents(given + " may-not-read").toString()).doesNotContain("<b>", "2d6974", sequence);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"verdict=STUCK_KEYS overdue again=k", "hang again=k", "stuck crashing", "stuck paused-key"})
+    void aSkipThatWouldDropItsMessageHasNoCommandButTheWayToKeepACopy(String given) {
+        Map<String, Object> row = documents(given).get(0);
+
+        assertThat(row).doesNotContainKey("skip");
+        assertThat((String) row.get("command")).startsWith("jumpmq queues stuck");
+        assertThat((String) row.get("advice")).contains("To keep a copy, first");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "PAUSED", mode = EnumSource.Mode.EXCLUDE)
+    void noOtherRowMentionsASkipOrAPurge(Verdict.Kind kind) {
+        for (Obstacle obstacle : Obstacle.values()) {
+            for (String rest : List.of(
+                    "verdict=" + kind + " stuck stalled", "verdict=" + kind + " overdue", "hang restarted", "stuck")) {
+                assertThat(documents(rest + " lettering late=" + obstacle).toString())
+                        .doesNotContainIgnoringCase("skip", "purge");
+            }
+        }
+    }
+
+    @Test
+    void aConsumerIsRestartedOnlyOnce() {
+        assertThat((String) documents("hang").get(0).get("advice")).contains("start it again");
+        assertThat((String) documents("hang restarted").get(0).get("advice"))
+                .contains("leave it running")
+                .doesNotContain("start");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "hang",
+                "late=CONSUMER",
+                "late=CONSUMER standstill",
+                "kept-dead-letter",
+                "verdict=NO_CONSUMERS",
+                "verdict=BEHIND late=ORDER",
+                "verdict=SLOW_MEMBER stalled",
+                "verdict=STUCK_KEYS",
+                "verdict=STUCK_KEYS overdue"
+            })
+    void aRowOffersTheExpectedWaitUnlessItIsStated(String given) {
+        assertThat((String) documents(given).get(0).get("advice"))
+                .containsPattern("\\(jumpmq queues change \\w+ '?x-expected-wait=\\d+'?\\)");
+        assertThat((String) documents(given + " lettering").get(0).get("advice"))
+                .doesNotContain("expected-wait");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            stuck expects=45001                               | stuck_keys=info
+            stuck expects=45000                               | stuck_keys=warning
+            stuck expects=45001 paused-key                    | stuck_keys=warning
+            stuck expects=45001 crashing                      | stuck_keys=warning
+            undeliverable-dead-letter expects=45001           | none
+            undeliverable-dead-letter expects=45000           | dead_letters_waiting=warning
+            retiring blocked expects=60001                    | none
+            retiring blocked expects=60000                    | retirement_blocked=critical
+            kept-dead-letter as-expected                      | no_consumers=warning
+            kept-dead-letter as-expected expects=1            | none
+            verdict=NO_CONSUMERS as-expected                  | none
+            late=CONSUMER as-expected                         | none
+            late=ORDER as-expected                            | behind=warning
+            hang overdue                                      | hanging=warning
+            hang overdue passed                               | hanging=info
+            hang overdue passed late=CONSUMER                 | hanging=info behind=warning
+            verdict=STUCK_KEYS overdue                        | hanging=warning
+            verdict=STUCK_KEYS overdue passed                 | hanging=info
+            """)
+    void anExpectedWaitOrAPassedMessageIsAtMostInformation(String given, String rows) {
+        assertThat(documents(given).stream().map(row -> row.get("kind") + "=" + row.get("severity")))
+                .containsExactly(rows.equals("none") ? new String[0] : rows.split(" ", -1));
     }
 
     @ParameterizedTest

@@ -40,8 +40,7 @@ class VerdictDocumentTest {
         ElasticLoad load = new ElasticLoad(Balance.AUTO, Traffic.none(16), Map.of(), List.of());
         Map<Integer, byte[]> lineKeys = Map.of(3, "acme".getBytes(StandardCharsets.UTF_8));
         return VerdictDocument.of(
-                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, lineKeys, Map.of()),
-                null);
+                new ElasticSnapshot(Assignment.empty(16), 1, members, List.of(), figures, load, lineKeys, Map.of()));
     }
 
     @Test
@@ -80,7 +79,9 @@ class VerdictDocumentTest {
         Verdict verdict = new Verdict(Kind.SLOW_MEMBER, 2, Verdict.Age.NONE, "worker", -1, 0, 0, 1);
         Map<String, Object> document = document(verdict, null, null);
         assertThat(document).containsEntry("summary", "Member 'worker' has stopped acknowledging.");
-        assertThat(document.get("advice")).asString().containsSubsequence("restart", "skip", "another restart");
+        assertThat(document.get("advice"))
+                .asString()
+                .containsSubsequence("restart its consumer once", "leave that consumer running");
     }
 
     @Test
@@ -91,8 +92,7 @@ class VerdictDocumentTest {
                 .containsEntry("summary", "Member 'worker' has no prefetch limit, and has stopped acknowledging.");
         assertThat(stalled.get("advice"))
                 .asString()
-                .containsSubsequence(
-                        "basic.qos", "restart its consumer once", "leave that consumer running", "30 s", "skip");
+                .containsSubsequence("basic.qos", "restart its consumer once", "leave that consumer running");
 
         Map<String, Object> working =
                 document(new Verdict(Kind.NO_PREFETCH_LIMIT, 2, Verdict.Age.NONE, "worker", -1, 90, 0, 0), null, null);

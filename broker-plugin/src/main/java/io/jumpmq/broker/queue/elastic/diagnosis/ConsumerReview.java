@@ -61,15 +61,19 @@ public final class ConsumerReview {
         return warnings;
     }
 
-    /** Takes a sample; to be called every few seconds. */
-    public void sample(UnackedMessages unacked, long nowMillis) {
+    /**
+     * Takes a sample; to be called every few seconds.
+     *
+     * @param waitsAsExpected whether messages wait no longer than the user expects, so that batches do no harm
+     */
+    public void sample(UnackedMessages unacked, boolean waitsAsExpected, long nowMillis) {
         Map<ConsumerWarning, Integer> before = streaks;
         Map<Kind, ConsumerWarning> lasting = new EnumMap<>(Kind.class);
         streaks = new HashMap<>();
         for (ConsumerWarning suspicion : suspicions(unacked)) {
             int streak = before.getOrDefault(suspicion, 0) + 1;
             streaks.put(suspicion, streak);
-            if (streak >= SAMPLES) {
+            if (streak >= SAMPLES && !(waitsAsExpected && suspicion.kind() == Kind.BATCH_ACKNOWLEDGEMENT)) {
                 lasting.putIfAbsent(suspicion.kind(), suspicion);
             }
         }

@@ -4,10 +4,10 @@ import static io.jumpmq.broker.queue.stats.RingQueueStatus.HELD_MILLIS;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
-import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.retry.KeyState;
+import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.RingQueueStatus.Hang;
@@ -19,25 +19,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the hangs of a plain queue, by a periodic review. Only a consumer's earliest unsettled delivery is known to have reached a
- * handler, so that one is the consumer's <i>job</i>. It hangs if it stays so for too long, and no worker has extended it. All fetched
- * messages count as those of one consumer. A review reads each unsettled delivery once.
+ * Follows the jobs of a ring's plain queue from one review to the next. Only a consumer's earliest unsettled delivery is known to
+ * have reached a handler, so that one is the consumer's <i>job</i>. It hangs if it stays so for too long, and no worker has extended it.
  */
-final class HungDeliveries {
+final class ConsumerJobs {
     /** A job may take twice as long as the longest that has completed lately, up to this time. */
     private static final long MAX_ALLOWED_MILLIS = 600_000;
 
     private static final long REMEMBERED_MILLIS = 3_600_000;
-
-    private record Held(QueueEntry entry, int attempt) {}
 
     private final QueueParts parts;
 
     /** The jobs by position, with those that have returned to the queue after a delivery that lasted. */
     private Map<Long, WatchedJob> jobs = Map.of();
 
-    /** The lowest position of an unsettled delivery. */
-    private long headPosition = Long.MAX_VALUE;
+    /** The jobs that hang, the oldest first. */
+    private List<WatchedJob> hung = List.of();
+
+    private long allowedMillis;
 
     // The counters at the last review.
     private long acknowledged;
@@ -47,73 +46,50 @@ final class HungDeliveries {
     private long longJobMillis;
     private long forgetMillis = Long.MIN_VALUE;
 
-    HungDeliveries(QueueParts parts) {
+    ConsumerJobs(QueueParts parts) {
         this.parts = parts;
     }
 
-    /** Returns the message that has hung longest; null if none hangs. */
-    @Nullable Hang review(FeedingRing ring, long nowMillis) {
+    void review(DeliveryScan scan, FeedingRing ring, QueueSettings settings, long nowMillis) {
+        long timeoutMillis = settings.consumerTimeoutMillis().orElse(0);
         boolean onlyAcknowledged = takeOnlyAcknowledged();
+        // A retiring queue passes its fetched messages to other queues, which watch their own consumers.
+        boolean isRetiring = parts.control().isPaused(DeliveryControl.Pause.RETIREMENT);
         Map<Long, WatchedJob> next = new HashMap<>();
-        earliestDeliveries().values().stream()
-                .filter(held -> !parts.unacked().isExtended(held.entry))
-                .forEach(held -> next.put(held.entry.position(), jobOf(held, ring, nowMillis)));
+        scan.earliestOfEachConsumer()
+                .filter(held -> !parts.unacked().isExtended(held.entry()))
+                .filter(held -> !isRetiring || held.entry().consumer() != null)
+                .forEach(held -> {
+                    WatchedJob job = jobOf(held, ring, nowMillis);
+                    job.seen(held, timeoutMillis, nowMillis);
+                    next.put(job.position, job);
+                });
         for (WatchedJob job : jobs.values()) {
             if (hasLeft(job)) {
                 if (onlyAcknowledged && job.isHeld()) {
                     completed(nowMillis - job.deliveredMillis(), nowMillis);
                 }
-            } else if (!next.containsKey(job.position) && !isExtended(job) && job.returned()) {
+            } else if (!next.containsKey(job.position) && !isExtended(job) && job.returned(timeoutMillis)) {
                 next.put(job.position, job);
             }
         }
         jobs = next;
-        return longestHang();
-    }
-
-    private @Nullable Hang longestHang() {
-        List<WatchedJob> hung = jobs.values().stream()
-                .filter(WatchedJob::hangs)
+        allowedMillis =
+                Math.max(remembersLongJob(nowMillis) ? longJobMillis : HELD_MILLIS, settings.expectedWaitMillis());
+        hung = jobs.values().stream()
+                .filter(job -> job.hangs(allowedMillis))
                 .sorted(Comparator.comparingLong((WatchedJob job) -> job.sinceMillis)
                         .thenComparingLong(job -> job.position))
                 .toList();
-        parts.overdue()
-                .setUnlisted(
-                        (int) hung.stream()
-                                .filter(job -> parts.retries().stuckKey(job.position) == null)
-                                .count(),
-                        hung.isEmpty() ? QueueEntry.NEVER : hung.get(0).sinceMillis);
-        return hung.isEmpty() ? null : describe(hung.get(0), hung.size());
     }
 
-    private Map<@Nullable QueueConsumer, Held> earliestDeliveries() {
-        UnackedMessages unacked = parts.unacked();
-        Map<@Nullable QueueConsumer, Held> earliest = new HashMap<>();
-        headPosition = Long.MAX_VALUE;
-        unacked.scan(0, unacked.slots(), (entry, attempt) -> {
-            headPosition = Math.min(headPosition, entry.position());
-            Held other = earliest.get(entry.consumer());
-            if (other == null || UnackedMessages.isEarlier(attempt, other.attempt)) {
-                earliest.put(entry.consumer(), new Held(entry, attempt));
-            }
-        });
-        if (parts.control().isPaused(DeliveryControl.Pause.RETIREMENT)) {
-            earliest.remove(null); // The queue has passed these to other queues, which watch their own consumers.
-        }
-        return earliest;
-    }
-
-    private WatchedJob jobOf(Held held, FeedingRing ring, long nowMillis) {
-        QueueEntry entry = held.entry;
+    private WatchedJob jobOf(DeliveryScan.Held held, FeedingRing ring, long nowMillis) {
+        QueueEntry entry = held.entry();
         WatchedJob job = jobs.get(entry.position());
-        if (job == null || !job.isContinuedBy(held.attempt)) {
-            job = new WatchedJob(
-                    entry.position(), KeyState.shortened(ring.keys().apply(entry.message())), nowMillis);
-        }
-        QueueConsumer consumer = entry.consumer();
-        long allowedMillis = remembersLongJob(nowMillis) ? longJobMillis : HELD_MILLIS;
-        job.seen(held.attempt, consumer == null ? null : consumer.tag(), allowedMillis, nowMillis);
-        return job;
+        return job != null && job.isContinuedBy(held.attempt())
+                ? job
+                : new WatchedJob(
+                        entry.position(), KeyState.shortened(ring.keys().apply(entry.message())), nowMillis);
     }
 
     private @Nullable QueueEntry entryAt(long position) {
@@ -152,18 +128,42 @@ final class HungDeliveries {
         }
     }
 
-    private Hang describe(WatchedJob job, int count) {
+    /** The number of jobs that hang. */
+    int hungCount() {
+        return hung.size();
+    }
+
+    /** The number of those whose messages are not listed as failing. */
+    int unlistedCount() {
+        return (int) hung.stream()
+                .filter(job -> parts.retries().stuckKey(job.position) == null)
+                .count();
+    }
+
+    /**
+     * The message that has hung longest; null if none hangs. One that its consumer has passed comes last.
+     *
+     * @param head see {@link DeliveryScan#head}
+     */
+    @Nullable Hang longestHang(DeliveryScan.@Nullable Held head, boolean standsStill, long nowMillis) {
+        if (hung.isEmpty()) {
+            return null;
+        }
+        WatchedJob job = hung.stream()
+                .filter(one -> !one.isPassed(nowMillis))
+                .findFirst()
+                .orElse(hung.get(0));
         QueueEntry entry = entryAt(job.position);
         QueueConsumer consumer = entry == null ? null : entry.consumer();
         // If several consumers hang, they probably wait for their service.
         HungMessage again = entry != null
                         && consumer != null
-                        && entry.redelivered()
-                        && job.hasHadTime()
+                        && job.hangsAgain(allowedMillis)
                         && !entry.relayed()
                         && !consumer.mayHangOnSkipped()
-                        && count == 1
-                        && job.position == headPosition
+                        && hung.size() == 1
+                        && head != null
+                        && job.position == head.entry().position()
                 ? new HungMessage(parts.ready().keyOf(entry.message()), job.position)
                 : null;
         return new Hang(
@@ -172,20 +172,10 @@ final class HungDeliveries {
                 job.sinceMillis,
                 job.consumerTag(),
                 job.isHeld(),
+                job.isPassed(nowMillis) && !standsStill,
                 job.deliveries(),
                 again,
-                count);
-    }
-
-    /** Whether a delivery was a consumer's job at the last review, or is extended. Any other may still wait for a handler. */
-    boolean isRunning(QueueEntry entry) {
-        WatchedJob job = jobs.get(entry.position());
-        return (job != null && job.isHeld()) || parts.unacked().isExtended(entry);
-    }
-
-    /** The lowest position of an unsettled delivery at the last review; {@link Long#MAX_VALUE} if there was none. */
-    long headPosition() {
-        return headPosition;
+                hung.size());
     }
 
     boolean remembersLongJob(long nowMillis) {
