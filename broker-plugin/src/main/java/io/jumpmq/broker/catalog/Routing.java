@@ -14,6 +14,7 @@ import io.jumpmq.value.LongString;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,12 @@ public final class Routing {
     private final List<@Nullable Destination> chosen = new ArrayList<>(0);
     private @Nullable Retirements retirements;
 
+    /** Null until a ring routes a message to an exchange. */
+    private @Nullable RingBranches branches;
+
+    /** The steps of routing the branches of the last message again. They never fail the message. */
+    private long branchSteps;
+
     /** Creates buffers for the first routing of messages, which rings count in their statistics. */
     public Routing() {
         this(true, true);
@@ -63,7 +70,7 @@ public final class Routing {
 
     /**
      * Creates buffers for a first routing that is not final, as on a router or in a transaction. The caller calls {@link
-     * #countDeadEnds} once it is certain that a message has no queue.
+     * #countDeadEnds} once it is certain of a message's route.
      */
     public static Routing provisional() {
         return new Routing(true, false);
@@ -102,18 +109,25 @@ public final class Routing {
         return false;
     }
 
+    /** Whether a ring has routed the last message to an exchange from which it reaches no queue. It may have other queues. */
+    public boolean hasDeadEnd() {
+        return branches != null && !branches.deadEnds().isEmpty();
+    }
+
     /**
-     * Counts the last message, which has reached no queue, at each ring that has routed it to an exchange.
+     * Counts the last message at each ring that has led it to a {@linkplain #hasDeadEnd dead end}. If it has other queues, these
+     * rings also count it as dropped, because its sender will not learn that they have lost it.
      *
      * @return these rings
      */
     public List<ConsistentHashRouter> countDeadEnds(Message message) {
         List<ConsistentHashRouter> rings = new ArrayList<>(0);
-        for (int i = 0; i < found.size(); i++) {
-            if (found.get(i) instanceof ExchangeRecord passed
-                    && passed.router() instanceof ConsistentHashRouter ring
-                    && ring.countDeadEnd(message)) {
+        for (ExchangeRecord exchange : branches == null ? List.<ExchangeRecord>of() : branches.deadEnds()) {
+            if (exchange.router() instanceof ConsistentHashRouter ring && ring.countDeadEnd(message)) {
                 rings.add(ring);
+                if (queues.size() > 0) {
+                    ring.dropped().increment();
+                }
             }
         }
         return rings;
@@ -150,7 +164,7 @@ public final class Routing {
 
     /** The {@linkplain RouteBuffer#charge steps} that the last message took. */
     public long steps() {
-        return found.steps() + headerSteps;
+        return found.steps() + headerSteps + branchSteps;
     }
 
     /** As {@link #find}, but a message that cannot be routed gets no queues. */
@@ -169,11 +183,41 @@ public final class Routing {
      * @param isDue whether delayed exchanges must let the message pass
      */
     void find(VirtualHost vhost, ExchangeRecord exchange, Message message, boolean isDue) {
+        walk(vhost, exchange, message, isDue);
+        if (branches != null && !branches.allReachQueues()) {
+            branches.judge(first -> queues.size() == 0 || reachesNoQueue(vhost, first, message, isDue));
+            if (countsDeadEnds) {
+                countDeadEnds(message);
+            }
+        }
+    }
+
+    /** Routes one branch by itself. It is false if that fails, or if the other branches have used up the steps. */
+    private boolean reachesNoQueue(VirtualHost vhost, ExchangeRecord first, Message message, boolean isDue) {
+        if (branchSteps > RouteBuffer.MAX_STEPS) {
+            return false;
+        }
+        Routing branch = uncounted();
+        try {
+            branch.walk(vhost, first, message, isDue);
+            return branch.queues.size() == 0;
+        } catch (AmqpException e) {
+            return false; // The message has its queues, and a statistic must not fail it.
+        } finally {
+            branchSteps += branch.steps();
+        }
+    }
+
+    private void walk(VirtualHost vhost, ExchangeRecord exchange, Message message, boolean isDue) {
         found.clear();
         queues.clear();
         mayRepeat = true;
         headerSteps = 0;
+        branchSteps = 0;
         failure = null;
+        if (branches != null) {
+            branches.clear();
+        }
         if (isOrdered()) {
             orderedRings.clear();
             chosen.clear();
@@ -190,9 +234,6 @@ public final class Routing {
             }
         }
         chargeHeaders(stepsOfCopies(message, queues.size()));
-        if (queues.size() == 0 && countsDeadEnds) {
-            countDeadEnds(message);
-        }
     }
 
     /** The steps that a message's header counts if it goes to this many queues. */
@@ -225,6 +266,18 @@ public final class Routing {
         ExchangeRecord alternate = hasFound || name == null ? null : vhost.exchanges.get(name);
         if (alternate != null) {
             found.add(alternate);
+        }
+        if (hasFound && found.lastOffered() instanceof ExchangeRecord first && exchange.hasRing()) {
+            branches = branches == null ? new RingBranches() : branches;
+            branches.begin(exchange, first);
+        } else if (hasFound || alternate != null) {
+            notePassed(exchange);
+        }
+    }
+
+    private void notePassed(ExchangeRecord exchange) {
+        if (branches != null) {
+            branches.pass(exchange, Objects.requireNonNull(found.lastOffered()));
         }
     }
 
@@ -276,6 +329,7 @@ public final class Routing {
                     ReplyCode.PRECONDITION_FAILED, delayed + " has no holding queue: declare the exchange again");
         }
         found.add(holding);
+        notePassed(delayed);
         return true;
     }
 

@@ -180,7 +180,7 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /**
-         * Counts a message that has passed this ring and reached no queue, if the ring routes it to an exchange. Any
+         * Counts a message that has reached no queue behind this ring, if the ring routes it to an exchange. Any
          * thread.
          *
          * @return whether it was counted

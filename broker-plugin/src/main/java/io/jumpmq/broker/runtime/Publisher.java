@@ -74,6 +74,7 @@ public final class Publisher {
     private byte @Nullable [] lastKey;
     private long lastVersion = -1;
     private QueuePort[] lastQueues = {};
+    private boolean lastHasDeadEnd;
 
     /** Null until a message needs a fence. */
     private @Nullable Fences fences;
@@ -84,7 +85,7 @@ public final class Publisher {
      */
     private @Nullable Route lastRoute;
 
-    /** Whether a message has passed a ring and found no queue. Until then, unroutable messages are routed only once. */
+    /** Whether any route has had a {@linkplain Routing#hasDeadEnd dead end}. Until then, no message is routed again to count it. */
     private boolean hasMetDeadEnd;
 
     /** The rings that have led the message in {@link #finishUnroutable} to no queue; empty at all other times. */
@@ -125,6 +126,7 @@ public final class Publisher {
         lastVersion = version;
         lastKey = routing.mayRepeat() ? message.routingKey() : null;
         lastQueues = queues;
+        lastHasDeadEnd = routing.hasDeadEnd();
         lastRoute = fences == null ? null : Route.of(version, routing);
         return queues;
     }
@@ -161,9 +163,7 @@ public final class Publisher {
             fences = newFences();
         }
         QueuePort[] queues = new QueuePort[routing.queues().size()];
-        if (queues.length == 0 && routing.hasPassedRing()) {
-            hasMetDeadEnd = true;
-        }
+        hasMetDeadEnd |= routing.hasDeadEnd();
         for (int i = 0; i < queues.length; i++) {
             queues[i] = routing.queues().get(i).port();
         }
@@ -312,14 +312,45 @@ public final class Publisher {
     }
 
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {
-        handOver(
-                new Publication(message, sequenceNumber, unconfirmed, inFlight.queues.length, loop, inFlight),
-                inFlight.queues);
+        QueuePort[] queues = inFlight.queues;
+        Publication.Settlement settlement = countingDeadEnds(message, queues, inFlight);
+        handOver(new Publication(message, sequenceNumber, unconfirmed, queues.length, loop, settlement), queues);
+    }
+
+    /**
+     * Counts a message that has queues at the rings that lead it to none. A node does that at once. A router's catalog may be
+     * behind, so it waits until the queues have accepted the route.
+     *
+     * @return the settlement to send the message with
+     */
+    private Publication.Settlement countingDeadEnds(
+            Message message, QueuePort[] queues, Publication.Settlement settlement) {
+        boolean mayHaveDeadEnd = queues == lastQueues ? lastHasDeadEnd : hasMetDeadEnd;
+        if (!mayHaveDeadEnd || queues.length == 0) {
+            return settlement;
+        } else if (!routes.mayLag()) {
+            countDeadEndsBesideQueues(message);
+            return settlement;
+        }
+        return (publication, outcome) -> {
+            if (outcome == PublishOutcome.ACCEPTED) {
+                countDeadEndsBesideQueues(message);
+            }
+            settlement.settled(publication, outcome);
+        };
+    }
+
+    private void countDeadEndsBesideQueues(Message message) {
+        if (currentRoute(message).length > 0) {
+            rerouting.countDeadEnds(message);
+        }
     }
 
     private void handOver(Message message, QueuePort[] queues) {
+        Publication.Settlement settlement = countingDeadEnds(message, queues, unawaited);
         if (fences != null
-                && sendFenced(fences, new Publication(message, 0, UNAWAITED, queues.length, loop, unawaited), queues)) {
+                && sendFenced(
+                        fences, new Publication(message, 0, UNAWAITED, queues.length, loop, settlement), queues)) {
             return;
         }
         for (QueuePort queue : queues) {
