@@ -248,23 +248,50 @@ const scenarios = {
     await lost.waitFor();
     await page.locator('.badge.bad', {hasText: '1 unroutable'}).waitFor();
     await page.getByText('1 routed, 1 unroutable').waitFor();
+    await page.locator('.troubles', {hasText: 'worker: unroutable'}).waitFor();
     await page.screenshot({path: path.join(shots, 'ring-unroutable.png')});
+    const listed = name => page.locator('tbody tr', {has: page.getByRole('link', {name, exact: true})});
+    await window.visit('rings');
+    await listed('orders').locator('.badge.bad', {hasText: 'unroutable'}).waitFor();
+    await window.visit('rings', '/', 'orders');
+    await lost.waitFor();
 
     await api('PUT', ['queues', '/', 'behind'], {durable: true});
     await api('POST', ['bindings', '/', 'e', 'worker', 'q', 'behind'], {});
     await lost.waitFor({state: 'detached'});
     await eventually(async () => assert.strictEqual(await green.count(), 2));
 
-    const row = name => ({type: 'queue', vhost: '/', name, kind: 'hanging', severity: 'critical', cause: HOSTILE, advice: 'Restart it.'});
-    await amend(page, /api\/problems$/, {problems: ['q1', 'behind', 'other'].map(row)});
-    await page.locator('.banner.critical', {hasText: 'Queue behind: hanging.'}).waitFor();
-    await page.locator('.badge.bad', {hasText: 'hanging'}).waitFor();
-    assert.strictEqual(await page.locator('.banner.critical').count(), 2);
-    assert.strictEqual(await green.count(), 0);
-    await page.screenshot({path: path.join(shots, 'ring-problems.png')});
+    assert.strictEqual(await page.locator('.trouble, .troubles').count(), 0);
 
-    await amend(page, /api\/problems$/, {problems: [row('other')], omitted: 1});
-    await page.locator('.banner.warning', {hasText: 'more critical problems'}).waitFor();
+    // One message waits in a ring of six queues that have no consumers.
+    const shipments = Array.from({length: 6}, (_, i) => `shipments-${i + 1}`);
+    await declareRing('shipments', Object.fromEntries(shipments.map(name => [name, 100])));
+    const {destination} = await locate('shipments', 'parcel');
+    await api('POST', ['exchanges', '/', 'shipments', 'publish'], {properties: {}, routing_key: 'parcel', payload: '', payload_encoding: 'string'});
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      await window.visit('rings');
+      await listed('shipments').locator('.badge.bad', {hasText: 'no consumers'}).waitFor();
+      await listed('shipments').getByRole('link', {name: destination}).waitFor();
+      const cell = (ring, title) => listed(ring).locator(`[data-label="${title}"]`).innerText();
+      assert.deepStrictEqual([await cell('shipments', 'Backlog'), await cell('orders', 'Backlog'), await cell('orders', 'Worst problem')], ['1', '0', 'none']);
+      assert.ok(await page.locator('.scroll').evaluate(list => list.scrollWidth <= list.clientWidth), `the list overflows at ${width}`);
+      await page.screenshot({path: path.join(shots, `rings-problems-${width}.png`)});
+
+      await window.visit('rings', '/', 'shipments');
+      await page.locator('.banner.critical', {hasText: `Queue ${destination}: no consumers.`}).waitFor();
+      await page.locator('.troubles', {hasText: `${destination}: no consumers`}).waitFor();
+      assert.deepStrictEqual(await page.locator('.ring .trouble .sign').allTextContents(), ['!']);
+      assert.match(await page.locator('.ring').getAttribute('aria-label'), new RegExp(`${destination} 16.7\\s% \\(no consumers\\)`));
+      assert.strictEqual(await green.count(), 5);
+      await page.screenshot({path: path.join(shots, `ring-problems-${width}.png`)});
+    }
+
+    await window.visit('rings', '/', 'orders');
+    const row = {type: 'queue', vhost: '/', name: 'behind', kind: 'hanging', severity: 'critical', cause: HOSTILE, advice: 'Restart it.'};
+    await amend(page, /api\/rings\/%2F\/orders$/, {problems: [row, {...row, name: 'q1', severity: 'info'}], incomplete: ['a node is silent']});
+    await page.locator('.banner.warning', {hasText: 'not fully known. A node is silent.'}).waitFor();
+    assert.deepStrictEqual(await page.locator('.banner.critical strong').allInnerTexts(), ['Queue behind: hanging.']);
     assert.strictEqual(await green.count(), 0);
     await window.close();
   },
@@ -499,6 +526,7 @@ const scenarios = {
     await row('orders').locator('.badge.bad', {hasText: '50.0 %'}).waitFor();
     await window.visit('rings', '/', 'orders');
     await banner('50.0 % of the keys are down. They go to orders.region-europe.3 (on n3).');
+    await row('orders.region-europe.1').locator('.badge', {hasText: 'no consumers'}).waitFor();
     assert.match(await row('orders.region-europe.1').innerText(), /no consumers\s*n1\s+1\s+0 consumers/);
     await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
     assert.strictEqual(await page.locator('.sector.down').count(), 1);

@@ -40,10 +40,38 @@ class RingDeadEndsOnRoutersTest extends RouterScenario {
             }
         });
         assertThat(run("ring", "check", "summed").out()).contains("has led 4 messages to no queue");
+        assertThat(run("ring", "list").out()).containsPattern("\nsummed .*  critical: unroutable\n");
 
         direct.queueBind("summed-queue", "summed-worker", "");
         await().untilAsserted(
                         () -> assertThat(run("ring", "check", "summed").out()).contains("is sound"));
+    }
+
+    @Test
+    void aRouterCountsAMessageThatOnlyAnotherSubscriberGetsUnlessItsCatalogWasBehind() throws Exception {
+        Channel direct = declare("beside");
+        direct.exchangeDeclare("beside-source", "fanout", true);
+        direct.exchangeBind("beside", "beside-source", "");
+        direct.queueDeclare("beside-audit", true, false, false, null);
+        direct.queueBind("beside-audit", "beside-source", "");
+        Channel publisher = channel(router);
+        publisher.exchangeDeclare("beside-latest", "fanout");
+
+        publisher.basicPublish("beside-source", "lost", null, new byte[1]);
+        publisher.waitForConfirmsOrDie(Timeouts.MILLIS);
+        await().untilAsserted(() ->
+                assertThat(run("ring", "list").out()).containsPattern("\nbeside .*  critical: unroutable\n"));
+
+        freezeCatalog();
+        direct.queueBind("beside-queue", "beside-worker", "");
+        publisher.basicPublish("beside-source", "delivered", null, new byte[1]);
+        publisher.basicQos(0);
+        thaw.complete(null);
+        publisher.waitForConfirmsOrDie(Timeouts.MILLIS);
+
+        assertThat(direct.messageCount("beside-queue")).isOne();
+        await().until(() -> get(node, "rings/%2F/beside").path("routed").asInt() == 2);
+        assertThat(get(node, "rings/%2F/beside").path("unroutable").asInt()).isOne();
     }
 
     @Test

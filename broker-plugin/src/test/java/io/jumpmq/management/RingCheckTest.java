@@ -44,6 +44,11 @@ class RingCheckTest extends BrokerScene {
             assertThat(check.at("/problems/0/name").asText()).isEqualTo("q");
         }
         assertThat(run("ring check other")).contains("other is sound");
+        assertThat(run("ring list"))
+                .containsPattern("\ninner .* 1  critical: no_consumers in q\n")
+                .containsPattern("\nouter .* 1  critical: no_consumers in q\n")
+                .containsPattern("\nother .* 0  none\n");
+        assertThat(run("ring show outer")).containsPattern("exchange inner .* NO_CONSUMERS\n");
 
         api.delete("queues/%2F/q/contents").expect(204);
         await().untilAsserted(() -> assertThat(run("ring check outer")).contains("outer is sound"));

@@ -78,6 +78,8 @@ class RingDeadEndsTest {
         assertThat(ring().path("warnings").findValuesAsText("kind"))
                 .isEqualTo(warns ? List.of("unroutable") : List.of());
         assertThat(run("ring check events").contains("sound")).isEqualTo(!warns);
+        assertThat(run("ring list"))
+                .containsPattern("\nevents .*  " + (warns ? "critical: unroutable" : "none") + "\n");
     }
 
     @Test
@@ -175,14 +177,106 @@ class RingDeadEndsTest {
     }
 
     @Test
-    void aMessageThatReachesAQueueByAnotherPathOrPassesNoRingIsNotCounted() throws Exception {
+    void aMessageThatPassesNoRingIsNotCounted() throws Exception {
         join("fanout", Map.of());
+
+        publish("worker", "key", 4);
+
+        assertCounts(0, 0);
+    }
+
+    /** Publishers send to amq.fanout, which feeds the ring and the queue "q". */
+    private void subscribeBesideTheRing() throws Exception {
         channel.exchangeBind("events", "amq.fanout", "");
         channel.queueBind("q", "amq.fanout", "");
-        publish("events", "key", 1);
+    }
+
+    @Test
+    void aMessageIsCountedAlthoughAnotherSubscriberGetsIt() throws Exception {
+        join("fanout", Map.of());
+        subscribeBesideTheRing();
+
+        channel.basicPublish("amq.fanout", "without a confirm", null, new byte[1]);
+        channel.basicPublish("amq.fanout", "mandatory", true, null, new byte[1]);
+        publish("amq.fanout", "key", 2);
+        publish("", "q", 1);
+
+        assertThat(channel.messageCount("q")).isEqualTo(5);
+        assertCounts(4, 4);
+        assertWarns(true);
+    }
+
+    @Test
+    void aTransactionAndADeadLetterAreCountedOnceBesideAnotherSubscriber() throws Exception {
+        join("fanout", Map.of());
+        subscribeBesideTheRing();
+        channel.queueDeclare("source", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));
+        channel.txSelect();
+        channel.basicPublish("amq.fanout", "rolled back", null, new byte[1]);
+        channel.txRollback();
+
+        channel.basicPublish("amq.fanout", "committed", null, new byte[1]);
+        channel.basicPublish(
+                "", "source", new AMQP.BasicProperties.Builder().expiration("0").build(), new byte[1]);
+        channel.txCommit();
+
+        await().until(() -> channel.messageCount("q") == 2);
+        assertCounts(2, 2);
+    }
+
+    @Test
+    void ofTwoRingsBehindOneExchangeOnlyTheOneWithoutAQueueCounts() throws Exception {
+        join("fanout", Map.of());
+        channel.exchangeDeclare("other", RING);
+        channel.exchangeBind("amq.fanout", "other", "1");
+        channel.queueBind("q", "amq.fanout", "");
+        channel.exchangeBind("events", "amq.topic", "#");
+        channel.exchangeBind("other", "amq.topic", "#");
+
+        publish("amq.topic", "key", 3);
+
+        assertCounts(3, 3);
+        assertThat(api.get("rings/%2F/other").json().path("unroutable").asInt(-1))
+                .isZero();
+        assertThat(run("ring check other")).contains("other is sound");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"the same queue", "an exchange that it has passed", "a second, empty exchange", "a long chain"})
+    void aBranchThatReachesAQueueIsNotCountedIfItHas(String shape) throws Exception {
+        join("fanout", Map.of());
+        subscribeBesideTheRing();
+        switch (shape) {
+            case "the same queue" -> channel.queueBind("q", "worker", "");
+            case "an exchange that it has passed" -> channel.exchangeBind("amq.fanout", "worker", "");
+            case "a second, empty exchange" -> {
+                channel.exchangeBind("amq.direct", "worker", "");
+                channel.queueBind("q", "worker", "");
+                channel.exchangeBind("amq.topic", "worker", "");
+            }
+            default -> {
+                for (int i = 0; i < 12; i++) {
+                    channel.exchangeDeclare("link-" + i, "fanout");
+                    channel.exchangeBind("link-" + i, i == 0 ? "worker" : "link-" + (i - 1), "");
+                }
+                channel.queueBind("q", "link-11", "");
+            }
+        }
 
         publish("amq.fanout", "key", 2);
-        publish("worker", "key", 4);
+
+        assertCounts(0, 0);
+        assertWarns(false);
+    }
+
+    @Test
+    void aBranchThatOnlyLeadsBackToItsRingIsCounted() throws Exception {
+        join("fanout", Map.of());
+        channel.exchangeBind("events", "worker", "");
+        subscribeBesideTheRing();
+
+        publish("amq.fanout", "key", 1);
 
         assertCounts(1, 1);
     }

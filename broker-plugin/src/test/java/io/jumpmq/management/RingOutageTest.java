@@ -136,6 +136,15 @@ class RingOutageTest {
         }
 
         @Test
+        void everyNodeListsTheBacklogOfTheWholeRing() {
+            for (int node = 0; node < 3; node++) {
+                JsonNode listed = get(node, "rings?name=orders").path(0);
+                assertThat(listed.path("messages").asInt()).isEqualTo(4000);
+                assertThat(listed.get("incomplete")).isEmpty();
+            }
+        }
+
+        @Test
         void commandsPrintNoOutageWarningWhileAllNodesAreUp() {
             assertThat(run("ring show orders").out())
                     .containsPattern("q2 +n2 +running +\\d+ +3 +1\n")
@@ -169,6 +178,16 @@ class RingOutageTest {
             assertThat(get(0, "rings?name=orders").at("/0/down_share").asDouble())
                     .isEqualTo(0.5);
             assertThat(downRatio("orders")).isEqualTo(0.5);
+        }
+
+        @Test
+        void onlyARingWithAQueueOnTheAbsentNodeIsIncomplete() {
+            assertThat(get(0, RING).path("incomplete"))
+                    .map(JsonNode::asText)
+                    .containsExactly("these nodes have not reported their problems: n3");
+            assertThat(run("ring list").out())
+                    .containsPattern("\norders .* -  critical: queues_down in q3\n")
+                    .containsPattern("\nempty .* 0  none\n");
         }
 
         @Test

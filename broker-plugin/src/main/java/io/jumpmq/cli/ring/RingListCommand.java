@@ -5,6 +5,9 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.rings.RingCondition;
+import io.jumpmq.management.api.rings.WorstProblem;
+import io.jumpmq.management.api.status.ProblemKind.Severity;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -51,7 +54,31 @@ final class RingListCommand implements Callable<Integer> {
                                         ring -> ring.path("ordered").asBoolean() ? "yes" : "no"),
                                 Column.name("algorithm", "algorithm"),
                                 Column.number("epoch", "epoch"),
-                                Column.name("digest", "digest"))
+                                Column.name("digest", "digest"),
+                                new Column("backlog", true, RingListCommand::backlog),
+                                new Column("worst problem", false, RingListCommand::worstProblem))
                         + rings.valueStream().map(RetirementReport::abandoned).collect(Collectors.joining());
+    }
+
+    private static String backlog(JsonNode ring) {
+        return RingProblems.conditionOf(ring)
+                .map(RingCondition::messages)
+                .map(String::valueOf)
+                .orElse(Column.NONE);
+    }
+
+    private static String worstProblem(JsonNode ring) {
+        return RingProblems.conditionOf(ring).map(RingListCommand::worstProblem).orElse(Column.NONE);
+    }
+
+    private static String worstProblem(RingCondition condition) {
+        WorstProblem worst = condition.worstProblem();
+        boolean isKnown = condition.incomplete().isEmpty();
+        if (worst == null) {
+            return isKnown ? "none" : "unknown";
+        }
+        return RingReport.printable(worst.severity() + ": " + worst.kind()
+                + (worst.queue() == null ? "" : " in " + worst.queue())
+                + (isKnown || worst.has(Severity.CRITICAL) ? "" : " (others unknown)"));
     }
 }

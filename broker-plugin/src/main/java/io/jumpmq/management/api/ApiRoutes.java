@@ -110,11 +110,11 @@ public final class ApiRoutes {
         new ShovelResources(node, gathering).addTo(routes.withoutQuorum());
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes.withoutQuorum());
-        new RingResources(node, gathering, queues, pauses).addTo(routes);
+        ProblemResources problems = new ProblemResources(node, gathering, clients, conditions, history, memory);
+        new RingResources(node, gathering, queues, pauses, problems::forUser).addTo(routes);
         new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes.withoutQuorum());
         new NodeResources(node, gathering, control, conditions).addTo(routes);
-        ProblemResources problems = new ProblemResources(node, gathering, clients, conditions, history, memory);
         problems.addTo(routes);
         new ClusterResources(node, control, queues).addTo(routes.withoutQuorum());
         new RouterResources(node).addTo(routes);

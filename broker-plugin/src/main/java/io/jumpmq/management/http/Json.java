@@ -163,6 +163,11 @@ public final class Json {
         return node == null ? null : MAPPER.convertValue(node, Object.class);
     }
 
+    /** Converts a record to the maps, lists, numbers and strings of its JSON. Null stays null. */
+    public static @Nullable Object plainOf(@Nullable Record value) {
+        return MAPPER.convertValue(value, Object.class);
+    }
+
     /**
      * Converts a field table to JSON. Timestamps become numbers of seconds since 1970, and byte arrays become Base64
      * strings.

@@ -41,7 +41,7 @@ export async function ringsThatFeed(view, queue, bindings) {
         return [];
     }
     try {
-        const rings = await view.get(["rings", queue.vhost]);
+        const rings = await view.get(["rings", queue.vhost], { columns: "exchange" });
         const bound = rings.filter(ring => bindings.some(binding => binding.source === ring.exchange));
         const whole = await Promise.all(bound.map(ring => view.get(["rings", queue.vhost, ring.exchange])));
         return whole.filter(ring => ring.destinations.length > 1);

@@ -80,7 +80,7 @@ export function overviewPage(view) {
     view.live(async () => {
         const [overview, rings, routers, problemRows] = await Promise.all([
             view.get(["overview"], charts.query()),
-            view.get(["rings"]),
+            view.get(["rings"], { columns: "vhost,exchange,down_share" }),
             view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
             showProblems(view, problems),
         ]);

@@ -1,8 +1,10 @@
-// The ring, drawn: every bucket a sector in its destination's colour.
+// The ring, drawn: every bucket a sector in its destination's colour. A destination in trouble is hatched, and has a sign.
 
-import { svg } from "./dom.js";
+import { h, svg } from "./dom.js";
 import { count, counted, percent, shortened } from "./format.js";
 import { isDown } from "./outage.js";
+import { troubleOf } from "./ring-problems.js";
+import { problemName } from "./states.js";
 
 // A ring of more runs than this is sampled, so that a million buckets draw as fast as ten.
 const CELLS = 720;
@@ -10,6 +12,8 @@ const OUTER = 150;
 const INNER = 112;
 const PLANNED_OUTER = 106;
 const PLANNED_INNER = 92;
+const SIGN_RADIUS = 11;
+const MAX_NAMED = 2;
 
 /** As many as tones.css has. */
 const COLOURS = 48;
@@ -87,6 +91,51 @@ function path(tone, key, shape, { marked, mark, thin, plan, down }) {
     });
 }
 
+const troubleName = destination => (isDown(destination) ? "down" : problemName(troubleOf(destination).kind));
+
+/** The destinations that are in trouble, the critical ones first. */
+function troubled(ring) {
+    const withSeverity = severity => ring.destinations.filter(destination => troubleOf(destination)?.severity === severity);
+    return [...withSeverity("critical"), ...withSeverity("warning")];
+}
+
+function hatching() {
+    const pattern = { id: "hatching", width: 8, height: 8, patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" };
+    return svg("defs", { "data-key": "hatching" }, svg("pattern", pattern, svg("rect", { class: "hatch", width: 4, height: 8 })));
+}
+
+/** The hatching of a destination's sectors, and an exclamation mark on the longest of them. */
+function troubleMark(destination, shape, ownRuns) {
+    const [, from, to] = ownRuns.reduce((longest, run) => (run[2] - run[1] > longest[2] - longest[1] ? run : longest));
+    return svg(
+        "g",
+        { "data-key": `trouble ${keyOf(destination)}`, class: `trouble ${troubleOf(destination).severity}` },
+        !isDown(destination) && svg("path", { d: shape, fill: "url(#hatching)" }),
+        svg(
+            "g",
+            { class: "sign", transform: `translate(${point((OUTER + INNER) / 2, (from + to) / 2)})` },
+            svg("circle", { r: SIGN_RADIUS }),
+            svg("text", { y: 6, "text-anchor": "middle" }, "!"),
+        ),
+    );
+}
+
+/** Names the destinations that {@link ringFigure} marks. */
+export function troubleLegend(ring) {
+    const all = troubled(ring);
+    const entry = destination =>
+        h("li", { class: troubleOf(destination).severity }, h("b", { "aria-hidden": "true" }, "! "), `${shortened(destination.destination, 24)}: ${troubleName(destination)}`);
+    return (
+        all.length > 0 &&
+        h(
+            "ul",
+            { class: "troubles", "data-key": "troubles" },
+            all.slice(0, MAX_NAMED).map(entry),
+            all.length > MAX_NAMED && h("li", null, `and ${count(all.length - MAX_NAMED)} more`),
+        )
+    );
+}
+
 /**
  * Draws a ring.
  *
@@ -119,12 +168,18 @@ export function ringFigure({ ring, tones, planned, marked, mark, located, summar
         : summary;
     const label =
         `Ring of ${ring.bucket_count} buckets: ` +
-        ring.destinations.slice(0, 20).map(d => `${d.destination} ${percent(d.share)}${isDown(d) ? " (down)" : ""}`).join(", ");
+        ring.destinations.slice(0, 20).map(d => `${d.destination} ${percent(d.share)}${troubleOf(d) ? ` (${troubleName(d)})` : ""}`).join(", ");
+    const runsByKey = Map.groupBy(all, ([owner]) => keyOf(ring.destinations[owner]));
+    // In a sampled ring, a destination with few buckets may have no sector.
+    const marks = troubled(ring)
+        .filter(destination => shapes.has(keyOf(destination)))
+        .map(destination => troubleMark(destination, shapes.get(keyOf(destination)), runsByKey.get(keyOf(destination))));
     return svg(
         "svg",
         { class: "ring", viewBox: "-175 -175 350 350", role: "img", "aria-label": label },
         ring.bucket_count === 0 && svg("circle", { class: "vacant", r: (OUTER + INNER) / 2 }),
         [...shapes].map(([key, shape]) => path(tones.of(key), key, shape, { marked, mark, thin, down: down.has(key) })),
+        marks.length > 0 && [hatching(), ...marks],
         plan,
         located !== null && located < ring.bucket_count && pointer((located + 0.5) / ring.bucket_count),
         lines.map((line, i) => svg("text", { class: `center line-${i}`, y: [-4, 22, 44][i], "text-anchor": "middle" }, line)),

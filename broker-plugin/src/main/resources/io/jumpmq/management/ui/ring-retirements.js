@@ -5,8 +5,9 @@ import { count, percent } from "./format.js";
 import { help } from "./help.js";
 import { attempt, badge, card, confirm, notice, table } from "./parts.js";
 import { delayWarning } from "./ring-pauses.js";
+import { troubleOf } from "./ring-problems.js";
 import { href } from "./routes.js";
-import { problemBadge, unservedBadge } from "./states.js";
+import { problemBadge } from "./states.js";
 
 const pathOf = ring => ["rings", ring.vhost, ring.exchange];
 
@@ -75,7 +76,8 @@ export function retirementsCard(view, ring) {
     }
     const state = row => {
         if (row.isBound) {
-            return unservedBadge(ring, row) || "no consumers";
+            const trouble = troubleOf(row);
+            return trouble ? problemBadge(trouble.kind, trouble.severity) : "no consumers";
         }
         if (row.isStranded) {
             return [problemBadge("stranded"), " retired, but has received messages and has no consumer"];

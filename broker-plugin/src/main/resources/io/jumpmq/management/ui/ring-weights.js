@@ -8,7 +8,6 @@ import { badge, choice, field, textInput } from "./parts.js";
 import { troubleBadge } from "./ring-problems.js";
 import { exchangeHref, href } from "./routes.js";
 import { keyOf } from "./ring-figure.js";
-import { unservedBadge } from "./states.js";
 
 const HEAVIEST = 10_000;
 const PREVIEW_AFTER_MILLIS = 250;
@@ -229,7 +228,7 @@ export class WeightEditor {
                 d.destination_type === "exchange" && badge("exchange"),
                 d.pinned && badge("pinned"),
                 draft && !wrong && badge(draft.weight === 0 ? "removed" : d.weight === 0 ? "new" : `was ${d.weight}`, "change"),
-                d.state && h("small", { class: "detail" }, unservedBadge(this.#ring, d) || troubleBadge(this.#ring, d) || stateBadge(d.state), d.node),
+                d.state && h("small", { class: "detail" }, troubleBadge(this.#ring, d) || stateBadge(d.state), d.node),
             ),
             h(
                 "td",

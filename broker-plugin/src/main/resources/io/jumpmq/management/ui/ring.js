@@ -7,14 +7,14 @@ import { ignoredNotes } from "./ignored.js";
 import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
 import { attempt, badge, card, confirm, facts, notice, table, unbroken } from "./parts.js";
 import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
-import { keyOf, ringFigure, Tones } from "./ring-figure.js";
+import { keyOf, ringFigure, Tones, troubleLegend } from "./ring-figure.js";
 import { forecast, withMessages } from "./ring-forecast.js";
 import { KeyTester, ringLocation } from "./ring-keys.js";
 import { lostOrderBanner, lostOrderNote, waitsCard } from "./ring-order.js";
 import { movesPausedKeys, pausesBanner } from "./ring-pauses.js";
 import { pinsCard, ringWarnings } from "./ring-pins.js";
 import { ChangePlan } from "./ring-plan.js";
-import { fetchProblems, isTroubled, problemBanners, withProblems } from "./ring-problems.js";
+import { isTroubled, problemBanners, worstProblemCell } from "./ring-problems.js";
 import { retirementsCard } from "./ring-retirements.js";
 import { WeightEditor } from "./ring-weights.js";
 import { exchangeHref, href } from "./routes.js";
@@ -22,13 +22,15 @@ import { exchangeHref, href } from "./routes.js";
 const LIST_COLUMNS = [
     { title: "Exchange", cell: ring => h("a", { href: href("rings", ring.vhost, ring.exchange) }, ring.exchange) },
     { title: "Virtual host", minor: true, cell: ring => ring.vhost },
-    { title: "Keys down", numeric: true, cell: ring => (ring.down_share > 0 ? badge(percent(ring.down_share), "bad") : "none") },
-    { title: "Algorithm", minor: true, cell: ring => ring.algorithm },
+    { title: "Worst problem", cell: worstProblemCell },
+    { title: "Backlog", numeric: true, cell: ring => (ring.messages === null ? "–" : count(ring.messages)) },
+    { title: "Keys down", numeric: true, minor: true, cell: ring => (ring.down_share > 0 ? badge(percent(ring.down_share), "bad") : "none") },
+    { title: "Algorithm", wide: true, cell: ring => ring.algorithm },
     { title: "Ordered", minor: true, cell: ring => (ring.ordered ? "yes" : "no") },
-    { title: "Destinations", numeric: true, cell: ring => count(ring.destinations) },
+    { title: "Destinations", numeric: true, minor: true, cell: ring => count(ring.destinations) },
     { title: "Buckets", numeric: true, minor: true, cell: ring => count(ring.bucket_count) },
-    { title: "Epoch", numeric: true, minor: true, cell: ring => String(ring.epoch) },
-    { title: "Digest", minor: true, cell: ring => h("code", null, ring.digest) },
+    { title: "Epoch", numeric: true, wide: true, cell: ring => String(ring.epoch) },
+    { title: "Digest", wide: true, cell: ring => h("code", null, ring.digest) },
 ];
 const HISTORY_COLUMNS = [
     { title: "Time", cell: change => dateTime(change.at) },
@@ -182,6 +184,7 @@ export function ringPage(view) {
             patch(
                 figure,
                 ringFigure({ ...state, tones, planned, mark, summary }),
+                troubleLegend(state.ring),
                 h("p", { class: "muted" }, planned ? "Outer: now. Inner: after the change." : "Hover over a queue to see its buckets."),
             );
         }
@@ -243,8 +246,7 @@ export function ringPage(view) {
         card("Change history", history),
     );
     view.live(async () => {
-        const [status, views, problems] = await Promise.all([view.get(path), view.get([...path, "nodes"]), fetchProblems(view)]);
-        const ring = withProblems(status, problems);
+        const [ring, views] = await Promise.all([view.get(path), view.get([...path, "nodes"])]);
         const another = state.ring?.epoch !== ring.epoch;
         const outageChanged = state.ring?.down_share !== ring.down_share;
         const orderChanged = JSON.stringify(state.ring?.lost_order) !== JSON.stringify(ring.lost_order);

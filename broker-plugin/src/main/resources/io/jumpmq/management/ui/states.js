@@ -44,9 +44,3 @@ export function queueProblem(queue) {
 }
 
 export const lacksConsumers = queue => queue.consumers === 0 && queue.messages_ready > 0;
-
-/** The badge of a ring's queue that has messages and no consumer; false for any other destination. */
-export function unservedBadge(ring, { state, consumers, messages }) {
-    const kind = ring.destinations.some(other => other.consumers > 0) ? "abandoned" : "no_consumers";
-    return state === "running" && consumers === 0 && messages > 0 && problemBadge(kind);
-}

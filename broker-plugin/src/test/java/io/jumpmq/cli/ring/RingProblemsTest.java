@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When the ring "orders" may be called sound, given the broker's documents. JSON uses single quotes. */
+/** When the ring "orders" may be called sound, given the broker's documents. Up to 1.0.0, the rows are in a list of their own. JSON uses single quotes. */
 class RingProblemsTest {
     private static final String DESTINATIONS = "'destinations':[{'destination':'bound','destination_type':'queue'},"
             + "{'destination':'worker','destination_type':'exchange'}]";
@@ -44,6 +44,19 @@ class RingProblemsTest {
         assertThat(health.banner())
                 .isEqualTo(
                         "CRITICAL: queue '" + queue + "' (of_a_later_release): Cause. Advice. Command: jumpmq fix\n");
+    }
+
+    @Test
+    void aDocumentThatHasItsRowsNeedsNoList() {
+        JsonNode ring = json(RING + ",'worst_problem':{'kind':'queues_down','severity':'critical','queue':'retiring',"
+                + "'of_a_later_release':1},'incomplete':['a reason']," + list(row("any", "critical")));
+
+        RingHealth health = new RingHealth("/", ring, RingProblems.of("/", "orders", ring, () -> {
+            throw new AssertionError("asked for the list");
+        }));
+
+        assertThat(health.objection()).contains("a critical problem affects any, retiring");
+        assertThat(health.banner()).startsWith("CRITICAL: queue 'any'").endsWith("INCOMPLETE: a reason.\n");
     }
 
     @Test

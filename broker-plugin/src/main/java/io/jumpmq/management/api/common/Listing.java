@@ -309,6 +309,15 @@ public final class Listing {
                 : a.toString().compareTo(b.toString());
     }
 
+    /** Whether the response shows one of these fields of its items, or is sorted by one. */
+    public static boolean needsAny(Call call, List<String> fields) {
+        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
+        return columns == null
+                || columns.isEmpty()
+                || Arrays.stream((columns + "," + parameter(call, "sort", MAX_SORT_CHARACTERS)).split(",", -1))
+                        .anyMatch(path -> fields.contains(path.split("\\.", -1)[0]));
+    }
+
     private static List<Map<String, @Nullable Object>> columns(Call call, List<Map<String, @Nullable Object>> items) {
         String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
         if (columns == null || columns.isEmpty()) {

@@ -27,15 +27,15 @@ final class HangConnections {
     private final Call call;
     private final long endMillis;
 
-    HangConnections(Node node, ClientLookup clients, Call call, ProblemList list) {
+    HangConnections(Node node, ClientLookup clients, Call call, boolean wouldWait) {
         this.node = node;
         this.clients = clients;
         this.call = call;
-        this.endMillis = wouldWait(list) ? Long.MIN_VALUE : node.clock().nowMillis() + BUDGET_MILLIS;
+        this.endMillis = wouldWait ? Long.MIN_VALUE : node.clock().nowMillis() + BUDGET_MILLIS;
     }
 
     /** Whether a lookup could wait for a silent node or a stuck loop. */
-    private static boolean wouldWait(ProblemList list) {
+    static boolean wouldWait(ProblemList list) {
         return list.rows().stream()
                 .map(row -> row.get("kind"))
                 .anyMatch(kind -> ProblemKind.NODE_UNANSWERED.text().equals(kind)

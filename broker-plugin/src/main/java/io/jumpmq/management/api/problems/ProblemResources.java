@@ -14,6 +14,8 @@ import io.jumpmq.management.api.nodes.NodeResources;
 import io.jumpmq.management.api.parameters.ShovelResources;
 import io.jumpmq.management.api.rings.FlappingWeight;
 import io.jumpmq.management.api.rings.NestedRing;
+import io.jumpmq.management.api.rings.RingProblemsPart;
+import io.jumpmq.management.api.rings.RowsForUser;
 import io.jumpmq.management.api.rings.UndoneWeight;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProblemResources {
     static final int MAX_ROWS = 200;
 
-    private static final String PART = "problems";
+    private static final String PART = RingProblemsPart.NAME;
     private static final String REFUSALS = "refused_requests";
     private static final String RECENT = "recent";
     private static final String CLOCK = "clock";
@@ -70,7 +72,11 @@ public final class ProblemResources {
         this.conditions = conditions;
         this.history = history;
         this.recorder = new ProblemRecorder(node, history, memory, this::gather);
-        gathering.part(PART, this::own);
+        gathering.part(
+                PART,
+                call -> call.asks(RingProblemsPart.RINGS)
+                        ? RingProblemsPart.of(node, call, this::ofObjects)
+                        : own(call));
         gathering.part(REFUSALS, call -> Answer.of(RefusalProblems.of(node, call)));
     }
 
@@ -88,14 +94,8 @@ public final class ProblemResources {
         if (call.isMonitor()) {
             recorder.follow(list);
         }
-        HangConnections connections = new HangConnections(node, clients, call, list);
         Map<String, Object> document = new LinkedHashMap<>();
-        document.put(
-                "problems",
-                list.rows().stream()
-                        .map(connections::addTo)
-                        .map(row -> StepPermissions.addTo(row, call))
-                        .toList());
+        document.put("problems", forUser(call, list.rows(), HangConnections.wouldWait(list)));
         document.put("omitted", list.omitted());
         document.put("unanswered_nodes", list.unanswered());
         if (!call.isMonitor()) {
@@ -111,6 +111,16 @@ public final class ProblemResources {
                     RECENT, ProblemHistory.merge(all, list.rows(), node.clock().wallMillis(), MAX_ROWS));
         }
         return Answer.of(document);
+    }
+
+    /** See {@link RowsForUser}. */
+    public List<Map<String, @Nullable Object>> forUser(
+            Call call, List<Map<String, @Nullable Object>> rows, boolean wouldWait) {
+        HangConnections connections = new HangConnections(node, clients, call, wouldWait);
+        return rows.stream()
+                .map(connections::addTo)
+                .map(row -> StepPermissions.addTo(row, call))
+                .toList();
     }
 
     private ProblemList gather(Call call) {
@@ -178,16 +188,7 @@ public final class ProblemResources {
     private Answer own(Call call) {
         FirstItems<Map<String, @Nullable Object>> rows = new FirstItems<>(MAX_ROWS, Problem.ORDER);
         new ProblemScan(node).forEachRow(call, rows::add);
-        for (VirtualHost vhost : call.visibleVhosts()) {
-            node.keptObjects().problems(vhost).forEach(rows::add);
-            vhost.exchanges().stream()
-                    .filter(ExchangeRecord::hasRing)
-                    .flatMap(NestedRing::starvedBy)
-                    .forEach(nested -> rows.add(nested.problem()));
-            vhost.exchanges().stream()
-                    .flatMap(ring -> FlappingWeight.on(ring, System.currentTimeMillis()).stream())
-                    .forEach(flapping -> rows.add(flapping.problem()));
-        }
+        call.visibleVhosts().stream().flatMap(this::ofObjects).forEach(rows::add);
         NodeProblems ofNode = new NodeProblems(node);
         ofNode.own(conditions.outOfServiceMillis()).forEach(rows::add);
         ofNode.lowDisk(conditions).ifPresent(rows::add);
@@ -200,6 +201,20 @@ public final class ProblemResources {
             document.put(RECENT, ProblemHistory.merge(remembered(call), List.of(), 0, MAX_ROWS));
         }
         return Answer.of(document);
+    }
+
+    /** This node's rows about the definitions and rings of a virtual host. */
+    private Stream<Map<String, @Nullable Object>> ofObjects(VirtualHost vhost) {
+        Stream.Builder<Map<String, @Nullable Object>> rows = Stream.builder();
+        node.keptObjects().problems(vhost).forEach(rows::add);
+        vhost.exchanges().stream()
+                .filter(ExchangeRecord::hasRing)
+                .flatMap(NestedRing::starvedBy)
+                .forEach(nested -> rows.add(nested.problem()));
+        vhost.exchanges().stream()
+                .flatMap(ring -> FlappingWeight.on(ring, System.currentTimeMillis()).stream())
+                .forEach(flapping -> rows.add(flapping.problem()));
+        return rows.build();
     }
 
     private List<Map<String, @Nullable Object>> remembered(Call call) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.DeadEnd;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.message.Message;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +27,9 @@ import java.util.stream.Stream;
 final class RingDeadEnds {
     /** Releases up to 0.6.0 omit it. */
     static final String FIELD = "dead_ends";
+
+    /** The kind of the ring's warning, and of its worst problem. */
+    static final String KIND = "unroutable";
 
     private static final String SINCE_EPOCH = "since_epoch";
     private static final String TOTAL = "total";
@@ -51,24 +56,35 @@ final class RingDeadEnds {
     /** This node's dead ends, by the names of their exchanges. */
     static Map<String, Object> part(VirtualHost vhost, RingState<RingMember> state) {
         Map<String, Object> all = new HashMap<>();
-        Routing routing = Routing.uncounted();
         for (RingMember member : state.weights().keySet()) {
             DeadEnd deadEnd = member.deadEnd();
             if (deadEnd != null && member.destination() instanceof ExchangeRecord exchange) {
                 Map<String, Object> one = new HashMap<>();
                 one.put(SINCE_EPOCH, deadEnd.unroutable().since(state.epoch()));
                 one.put(TOTAL, deadEnd.unroutable().total());
-                Message recent = deadEnd.recentMessage();
-                if (recent != null) {
-                    vhost.routeDue(exchange, recent, routing);
-                    if (routing.queues().size() == 0) {
-                        one.put(KEY, recent.routingKeyText());
-                    }
-                }
+                stillUnroutable(vhost, member).ifPresent(recent -> one.put(KEY, recent.routingKeyText()));
                 all.put(exchange.name(), one);
             }
         }
         return all;
+    }
+
+    /** Whether a recent message that this node has routed through a ring would still reach no queue behind it. */
+    static boolean hasAnyHere(VirtualHost vhost, ExchangeRecord ring) {
+        return ring.router() instanceof ConsistentHashRouter router
+                && router.state().weights().keySet().stream()
+                        .anyMatch(member -> stillUnroutable(vhost, member).isPresent());
+    }
+
+    private static Optional<Message> stillUnroutable(VirtualHost vhost, RingMember member) {
+        DeadEnd deadEnd = member.deadEnd();
+        Message recent = deadEnd == null ? null : deadEnd.recentMessage();
+        if (recent == null || !(member.destination() instanceof ExchangeRecord exchange)) {
+            return Optional.empty();
+        }
+        Routing routing = Routing.uncounted();
+        vhost.routeDue(exchange, recent, routing);
+        return routing.queues().size() == 0 ? Optional.of(recent) : Optional.empty();
     }
 
     private void add(ScatterGather.Part part) {
@@ -101,6 +117,10 @@ final class RingDeadEnds {
                 : sinceEpoch.getOrDefault(member.destination().name(), 0L);
     }
 
+    boolean hasAny() {
+        return state.weights().keySet().stream().anyMatch(this::isDeadEnd);
+    }
+
     /** Whether a recent message of this destination would still reach no queue. */
     boolean isDeadEnd(RingMember member) {
         return !member.destination().isQueue()
@@ -116,12 +136,13 @@ final class RingDeadEnds {
 
     private RingWarnings.Warning warning(String exchange, boolean showsKey) {
         return new RingWarnings.Warning(
-                "unroutable",
+                KIND,
                 "the destination exchange '" + exchange + "' has led "
                         + Problem.counted(totals.getOrDefault(exchange, 0L), "message")
                         + " to no queue"
                         + (showsKey ? ", such as one with the routing key '" + keys.get(exchange) + "'" : "")
-                        + ". Such messages are dropped, or returned if they are mandatory. Bind a queue that takes them to"
-                        + " that exchange, or unbind the exchange from the ring");
+                        + ". The ring drops such messages, and the publisher gets them back only if they are mandatory and"
+                        + " reach no other queue. Bind a queue that takes them to that exchange, or unbind the exchange"
+                        + " from the ring");
     }
 }

@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingTopology;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -18,7 +19,6 @@ import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.queues.QueueDocuments;
-import io.jumpmq.management.api.status.UnservedQueues;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -46,6 +46,7 @@ import org.slf4j.LoggerFactory;
 /** {@code /rings}: shows and changes the rings of consistent-hash exchanges. RabbitMQ has no such routes. */
 public final class RingResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
+    private static final String ABANDONED = "abandoned";
 
     /** Serialises weight changes, so that each response describes the change that its own request made. */
     private final ReentrantLock changing = new ReentrantLock();
@@ -59,11 +60,12 @@ public final class RingResources {
     /** Gathers a ring's state from every node. */
     private final Function<Call, List<ScatterGather.Part>> views;
 
-    public RingResources(Node node, ScatterGather gathering, QueueDocuments queues, RingPauses pauses) {
+    public RingResources(
+            Node node, ScatterGather gathering, QueueDocuments queues, RingPauses pauses, RowsForUser rows) {
         this.node = node;
         this.pauses = pauses;
         this.order = new RingOrderResources(node, gathering, new RetirementResources(node, gathering, pauses));
-        this.status = new RingStatus(node, gathering, queues, order, pauses, RingResources::router);
+        this.status = new RingStatus(node, gathering, queues, order, pauses, rows, RingResources::router);
         this.gathering = gathering;
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }
@@ -151,9 +153,9 @@ public final class RingResources {
                 vhost.exchanges().stream().filter(ExchangeRecord::hasRing).forEach(all::add));
         Comparator<ExchangeRecord> order =
                 Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name);
-        RingReachability reachability = new RingReachability(node);
-        UnservedQueues unserved =
-                all.isEmpty() ? new UnservedQueues(List.of()) : UnservedQueues.gather(gathering, call);
+        RingQueues queues = new RingQueues(node);
+        RingReachability reachability = new RingReachability(node, queues);
+        RingProblems problems = problems(call, queues, all);
         return Listing.of(call, all, order, ExchangeRecord::name, exchange -> {
             RingState<RingMember> state = ((ConsistentHashRouter) exchange.router()).state();
             Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -165,9 +167,23 @@ public final class RingResources {
             map.put("destinations", state.weights().size());
             map.put("ordered", exchange.ordering() != null);
             map.put("down_share", reachability.downShare(state));
-            map.put("abandoned", unserved.abandoned(exchange));
+            if (problems != null) {
+                map.put(ABANDONED, problems.unserved().abandoned(exchange));
+                map.putAll(problems.condition(exchange).fields());
+            }
             return map;
         });
+    }
+
+    /** Null if the list needs nothing from other nodes. Routers are asked only about rings that could have dead ends. */
+    private @Nullable RingProblems problems(Call call, RingQueues queues, List<ExchangeRecord> rings) {
+        if (rings.isEmpty()
+                || !(Listing.needsAny(call, RingCondition.FIELDS) || Listing.needsAny(call, List.of(ABANDONED)))) {
+            return null;
+        }
+        boolean hasExchanges =
+                rings.stream().anyMatch(ring -> !RingTopology.exchanges(ring).isEmpty());
+        return new RingProblems(node, hasExchanges ? gathering.withRouters() : gathering, call, queues, rings);
     }
 
     private Map<String, @Nullable Object> whole(Call call) {

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class RingStatus {
     private static final double ALPHA = 0.001;
     private static final double HOT = 0.01;
+    private static final int MAX_PROBLEMS = 200;
 
     /** The fields that are copied from a queue's document to its entry in the ring's status. */
     private static final List<String> BACKLOG =
@@ -50,7 +52,8 @@ final class RingStatus {
     private final RingOrderResources order;
     private final RingPauses pauses;
     private final Function<Call, List<ScatterGather.Part>> counts;
-    private final Function<Call, List<ScatterGather.Part>> unserved;
+    private final ScatterGather gathering;
+    private final RowsForUser rowsForUser;
 
     /** Creates the reporter of ring statuses. {@code router} finds the ring that a request names. */
     RingStatus(
@@ -59,12 +62,15 @@ final class RingStatus {
             QueueDocuments queues,
             RingOrderResources order,
             RingPauses pauses,
+            RowsForUser rowsForUser,
             Function<Call, ConsistentHashRouter> router) {
         this.node = node;
         this.queues = queues;
         this.order = order;
         this.pauses = pauses;
-        this.unserved = gathering.each(UnservedQueues.PART, call -> UnservedQueues.part(node, call));
+        this.gathering = gathering;
+        this.rowsForUser = rowsForUser;
+        gathering.part(UnservedQueues.PART, call -> UnservedQueues.part(node, call));
         this.counts = gathering
                 .withRouters()
                 .each(
@@ -80,10 +86,19 @@ final class RingStatus {
                 visible(call, withKeys(call, state, new RingTraffic(parts, state), deadEnds), "hot_keys");
         map.putAll(pauses.document(call));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
-        map.put(
-                "abandoned",
-                new UnservedQueues(unserved.apply(call.withoutQuery().withoutBody())).abandoned(exchange));
-        map.put("indirect_queues", new RingQueues(node).indirectNames(exchange));
+        RingQueues ringQueues = new RingQueues(node);
+        RingProblems problems = new RingProblems(node, gathering, call, ringQueues, List.of(exchange));
+        map.put("abandoned", problems.unserved().abandoned(exchange));
+        map.put("indirect_queues", ringQueues.indirectNames(exchange));
+        map.putAll(problems.condition(exchange, deadEnds.hasAny(), deadEnds.uncounted())
+                .fields());
+        addRows(map, call, problems, exchange);
+        Iterator<Map<String, @Nullable Object>> destinations =
+                Listing.maps(map.get("destinations")).iterator();
+        for (RingMember member : state.weights().keySet()) {
+            WorstProblem worst = problems.worstOf(exchange, member.destination(), deadEnds.isDeadEnd(member));
+            destinations.next().put(WorstProblem.FIELD, Json.plainOf(worst));
+        }
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
         map.put(
                 "warnings",
@@ -97,6 +112,13 @@ final class RingStatus {
                         .flatMap(Function.identity())
                         .toList());
         return Documents.ignored(map, IgnoredSettings.of(exchange));
+    }
+
+    private void addRows(Map<String, @Nullable Object> map, Call call, RingProblems problems, ExchangeRecord ring) {
+        List<Map<String, @Nullable Object>> all = problems.rows(ring);
+        List<Map<String, @Nullable Object>> listed = all.subList(0, Math.min(all.size(), MAX_PROBLEMS));
+        map.put("problems", rowsForUser.complete(call.withoutBody(), listed, problems.hasSilentNode()));
+        map.put("problems_omitted", all.size() - listed.size());
     }
 
     /**
