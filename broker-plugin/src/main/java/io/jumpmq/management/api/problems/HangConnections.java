@@ -62,12 +62,12 @@ final class HangConnections {
         if (!(holder.get(QueueClients.CONNECTION) instanceof String connection)) {
             return row;
         }
-        String client = holder.get(QueueClients.CLIENT_NAME) instanceof String name ? " (" + name + ")" : "";
+        String client = holder.get(QueueClients.CLIENT_NAME) instanceof String name
+                ? " The client is '" + name + "', on the connection "
+                : " The connection is ";
         Map<String, @Nullable Object> completed = new LinkedHashMap<>(row);
         completed.put(QueueClients.CONNECTION, connection);
-        completed.put(
-                "cause",
-                row.get("cause") + TenantDocuments.printable(" The connection is " + connection + client + "."));
+        completed.put("cause", row.get("cause") + TenantDocuments.printable(client + connection + "."));
         return completed;
     }
 
