@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.SharedBody;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Answer;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Result;
 import io.jumpmq.broker.queue.backlog.ForwardOutput.Route;
@@ -160,7 +161,8 @@ final class Forwarder {
     Route route(Message message, Stream<QueueRecord> queues, Failures failures) {
         List<Target> targets = queues.<Target>map(queue -> new QueueTarget(this, queue, failures))
                 .toList();
-        return new Route(message, targets.isEmpty() ? List.of(new NoRoute(this, failures)) : targets);
+        return new Route(
+                message.forQueues(targets.size()), targets.isEmpty() ? List.of(new NoRoute(this, failures)) : targets);
     }
 
     /**
@@ -208,11 +210,18 @@ final class Forwarder {
     private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
         credit.spend(target, message.footprint());
         // A message for a queue on another node counts twice, because the link holds an encoded copy of it.
-        long bytes = (target.isHere() ? 1L : 2L) * message.footprint();
+        SharedBody shared = message.sharedBody();
+        long bytes = (target.isHere() ? 1L : 2L) * message.footprint() - (shared == null ? 0 : message.bodyBytes());
         memory.add(bytes);
+        if (shared != null) {
+            shared.hold(SharedBody.Use.RESIDENT, memory::add);
+        }
         PublishSource source = retriesRefusal ? PublishSource.BROKER_RETRYING : PublishSource.BROKER_ONCE;
         target.publish(loop, new Publication(message, 0, 0, source, 1, loop, (publication, outcome) -> {
             memory.add(-bytes);
+            if (shared != null) {
+                shared.release(SharedBody.Use.RESIDENT, memory::add);
+            }
             settlement.settled(publication, outcome);
         }));
     }

@@ -190,6 +190,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     @Override
+    public void addShared(long bytes, long forDeliveries) {
+        context.memory().add(bytes, forDeliveries);
+    }
+
+    @Override
     public boolean hasKeyMemory() {
         return memory.hasKeyMemory();
     }

@@ -98,7 +98,10 @@ final class QueueMemory {
             budget.deliveryShortages().await(onShortage);
         }
         deliveries.setReleasesBodies(budget.isShortForDeliveries());
-        report(deliveries.footprint(), queue.statistics().footprint());
+        // Each shared body reports itself, once for all its queues.
+        report(
+                deliveries.footprint() - deliveries.sharedBytes(),
+                queue.statistics().footprint() - queue.sharedBytes());
         if (takeStep() || deliveries.isThrottled()) {
             throttle(deliveries);
         }

@@ -19,6 +19,14 @@ public final class Message implements PublishedMessage {
      */
     public static final int OVERHEAD_BYTES = 160;
 
+    /** A smaller body counts once for each queue, because it would save too little for the cost of counting holders. */
+    private static final int MIN_SHARED_BYTES = 1 << 10;
+
+    /** The G1 region size that the start script sets. An array larger than half of it takes whole regions. */
+    private static final int REGION_BYTES = 4 << 20;
+
+    private static final int ARRAY_HEADER_BYTES = 16;
+
     /** The placeholder for a body that was released from memory. It is compared by identity. */
     private static final byte[] RELEASED = {};
 
@@ -26,6 +34,7 @@ public final class Message implements PublishedMessage {
     private final byte[] routingKey;
     private final MessageHeader header;
     private final byte[] body;
+    private final @Nullable SharedBody sharedBody;
 
     // Copies of the arrays' sizes, which are all that a queue needs to know. With them, the queue's CPU core fetches
     // only this object from the cache of the publisher's core, and none of the arrays.
@@ -41,14 +50,21 @@ public final class Message implements PublishedMessage {
      * @param body may be empty
      */
     public Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body) {
-        this(exchange, routingKey, header, body, body.length);
+        this(exchange, routingKey, header, body, body.length, null);
     }
 
-    private Message(String exchange, byte[] routingKey, MessageHeader header, byte[] body, int bodyBytes) {
+    private Message(
+            String exchange,
+            byte[] routingKey,
+            MessageHeader header,
+            byte[] body,
+            int bodyBytes,
+            @Nullable SharedBody sharedBody) {
         this.exchange = exchange;
         this.routingKey = routingKey;
         this.header = header;
         this.body = body;
+        this.sharedBody = sharedBody;
         this.bodyBytes = bodyBytes;
         this.footprint = OVERHEAD_BYTES + routingKey.length + header.encoded().length + body.length;
     }
@@ -86,12 +102,50 @@ public final class Message implements PublishedMessage {
 
     /** This message with its body released, if that saves memory. {@link #bodyBytes} stays the same. */
     public Message withoutBody() {
-        return hasReleasableBody() ? new Message(exchange, routingKey, header, RELEASED, bodyBytes) : this;
+        return hasReleasableBody() ? new Message(exchange, routingKey, header, RELEASED, bodyBytes, null) : this;
     }
 
     /** The same message with another header. */
     public Message with(MessageHeader newHeader) {
-        return new Message(exchange, routingKey, newHeader, body, bodyBytes);
+        return new Message(exchange, routingKey, newHeader, body, bodyBytes, sharedBody);
+    }
+
+    /**
+     * Another message with this one's body.
+     *
+     * @throws IllegalStateException if the body was released
+     */
+    public Message with(String newExchange, byte[] newRoutingKey, MessageHeader newHeader) {
+        return new Message(newExchange, newRoutingKey, newHeader, body(), bodyBytes, sharedBody);
+    }
+
+    /** The message to send to this many queues. If there are several, the node counts its body once for all. */
+    public Message forQueues(int queues) {
+        return queues > 1 ? shared() : this;
+    }
+
+    /** This message with a {@link #sharedBody}, unless its body is small. */
+    public Message shared() {
+        return sharedBody != null || body.length < MIN_SHARED_BYTES
+                ? this
+                : new Message(
+                        exchange,
+                        routingKey,
+                        header,
+                        body,
+                        bodyBytes,
+                        new SharedBody((long) bodyBytes + paddingBytes()));
+    }
+
+    /** Null unless the body is in memory, and several queues may hold it. */
+    public @Nullable SharedBody sharedBody() {
+        return sharedBody;
+    }
+
+    /** The unused rest of a large body's last G1 region. It is not part of the {@link #footprint}. */
+    public int paddingBytes() {
+        int array = ARRAY_HEADER_BYTES + (hasBody() ? bodyBytes : 0);
+        return array > REGION_BYTES / 2 ? Math.floorMod(-array, REGION_BYTES) : 0;
     }
 
     /**

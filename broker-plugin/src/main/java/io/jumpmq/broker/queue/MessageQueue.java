@@ -608,6 +608,11 @@ public final class MessageQueue {
         return storage.takeMayPageOut();
     }
 
+    /** The part of the queue's footprint that is bodies which other queues may hold too. */
+    public long sharedBytes() {
+        return storage.sharedBytes();
+    }
+
     /** The interface through which the node limits the memory of unsettled deliveries. */
     public DeliveryMemory deliveryMemory() {
         return parts.deliveryMemory();

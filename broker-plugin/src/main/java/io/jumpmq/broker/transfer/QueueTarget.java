@@ -242,8 +242,9 @@ public final class QueueTarget implements Transfer.Target {
                 return;
             }
             inFlight.add(this);
+            Message copy = message.forQueues(targets.length);
             for (int i = 0; i < targets.length; i++) {
-                sent[i] = new Publication(message, i, 0, PublishSource.BROKER_RETRYING, 1, loop, this)
+                sent[i] = new Publication(copy, i, 0, PublishSource.BROKER_RETRYING, 1, loop, this)
                         .routedBy(new RouteVersion(targets[i].epoch(), index, round, availability));
                 if (history.mayHaveArrived()) {
                     sent[i].markResent();

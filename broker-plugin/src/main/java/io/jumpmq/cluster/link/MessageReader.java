@@ -14,7 +14,9 @@ public final class MessageReader {
     private String exchange = "";
     private byte[] key = {};
     private @Nullable MessageHeader header;
-    private byte @Nullable [] kept;
+
+    /** The last message, if the next one may have the same body. */
+    private @Nullable Message kept;
 
     /** Creates a reader for messages of these formats, and for state records. */
     public MessageReader(List<MessageFormat> formats) {
@@ -34,17 +36,17 @@ public final class MessageReader {
             read = format(in.readByte()).header(Wire.readBytes(in));
             header = read;
         }
-        byte[] body = body(in);
-        kept = (same & MessageWriter.KEEP_BODY) == 0 ? null : body;
-        return new Message(exchange, key, read, body);
+        Message message = withBody(in, read);
+        kept = (same & MessageWriter.KEEP_BODY) == 0 ? null : message.shared();
+        return kept == null ? message : kept;
     }
 
-    private byte[] body(ByteBuf in) {
+    private Message withBody(ByteBuf in, MessageHeader read) {
         if (kept == null || in.getInt(in.readerIndex()) != MessageWriter.KEPT_BODY) {
-            return Wire.readBytes(in);
+            return new Message(exchange, key, read, Wire.readBytes(in));
         }
         in.skipBytes(Integer.BYTES);
-        return kept;
+        return kept.with(exchange, key, read);
     }
 
     private MessageFormat format(int number) {

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.backlog;
 
+import io.jumpmq.broker.message.SharedBody;
 import io.jumpmq.broker.queue.log.StoredTimes;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.metrics.QueueEvent;
@@ -81,6 +82,9 @@ public interface QueueOutput extends ForwardOutput {
 
     /** Reports how much of the queue's memory its parked and failing keys take. */
     default void holdKeys(long bytes) {}
+
+    /** Reports that a {@link SharedBody} has begun or ceased to count; see {@link SharedBody.Account#add}. */
+    default void addShared(long bytes, long forDeliveries) {}
 
     /** Whether the node has memory for another parked key of this queue. */
     default boolean hasKeyMemory() {

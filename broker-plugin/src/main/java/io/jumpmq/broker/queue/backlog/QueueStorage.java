@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.backlog;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.message.SharedBody;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PendingConfirm;
 import io.jumpmq.broker.queue.log.PublishTicket;
@@ -26,6 +27,7 @@ public final class QueueStorage {
     private final QueueOutput output;
     private final StateRecords states;
     private final PendingAnnotations annotations;
+    private final SharedBodies sharedBodies;
     private final boolean isDurable;
     private final boolean isQuorum;
     private final boolean hasPriorities;
@@ -55,6 +57,7 @@ public final class QueueStorage {
         this.log = log;
         this.output = output;
         this.annotations = new PendingAnnotations(log);
+        this.sharedBodies = new SharedBodies(SharedBody.Use.RESIDENT, output::addShared);
         this.isDurable = settings.durable();
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
@@ -94,6 +97,11 @@ public final class QueueStorage {
     /** The size of the messages in memory, without their bodies. A shared header counts for each message. */
     public long headerBytes() {
         return headerBytes;
+    }
+
+    /** The size of the bodies in memory that other queues may hold too. */
+    public long sharedBytes() {
+        return sharedBodies.bytes();
     }
 
     /** A number that changes whenever the log gains or loses a live message, apart from publishes. */
@@ -277,13 +285,14 @@ public final class QueueStorage {
     }
 
     /**
-     * Adds a message's header to the count of memory in use, unless it is already counted. Call it for each message
-     * that stays in memory.
+     * Adds a message's header, and its body if that is shared, to the count of memory in use, unless they are already
+     * counted. Call it for each message that stays in memory.
      */
     public void countHeaders(QueueEntry entry) {
         if (!entry.headersCounted()) {
             entry.markHeadersCounted(true);
             headerBytes += entry.headerBytes();
+            sharedBodies.add(entry);
         }
     }
 
@@ -291,6 +300,7 @@ public final class QueueStorage {
         if (entry.headersCounted()) {
             entry.markHeadersCounted(false);
             headerBytes -= entry.headerBytes();
+            sharedBodies.remove(entry);
         }
     }
 
@@ -483,6 +493,7 @@ public final class QueueStorage {
         annotations.retainAll(Set.of());
         persistent.add(-persistent.count(), -persistent.bytes());
         headerBytes = 0;
+        sharedBodies.clear();
         reservedBytes = 0;
         becomingDurable.forEach(PendingConfirm::abandon);
         becomingDurable.clear();

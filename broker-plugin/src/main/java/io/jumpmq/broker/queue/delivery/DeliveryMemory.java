@@ -12,7 +12,8 @@ import java.util.Set;
  * Bounds the memory of a queue's unsettled deliveries when the node is short of memory. First the queue drops their
  * bodies from memory (<i>releases</i> them), and reads a body from the log again if its message is requeued. If that
  * frees too little, it <i>throttles</i> its consumers to one unsettled delivery each. Both measures need a log from
- * which messages can be read back. A large body is also released while there is memory, if that needs no write.
+ * which messages can be read back. A large body is also released while there is memory, if that needs no write
+ * and no other queue shares it.
  * Reasons: {@code docs/decisions/0002-event-loops.md}.
  */
 public final class DeliveryMemory {
@@ -40,6 +41,11 @@ public final class DeliveryMemory {
         return storage.log().loads() ? unacked.footprint() + storage.reservedBytes() : 0;
     }
 
+    /** The part of the {@link #footprint} that is bodies which other queues may hold too. */
+    public long sharedBytes() {
+        return storage.log().loads() ? unacked.sharedBytes() : 0;
+    }
+
     public boolean hasReleasedBodies() {
         return unacked.releasedBytes() > 0;
     }
@@ -62,14 +68,18 @@ public final class DeliveryMemory {
 
     /** Called after this entry has become an unsettled delivery. */
     void handedOut(QueueEntry entry) {
-        if ((releasesBodies || isLargeAndWritten(entry)) && entry.message().hasReleasableBody()) {
+        if ((releasesBodies || isWorthReleasing(entry)) && entry.message().hasReleasableBody()) {
             releaseBody(entry);
         }
     }
 
-    private boolean isLargeAndWritten(QueueEntry entry) {
+    private boolean isWorthReleasing(QueueEntry entry) {
         MessageLog log = storage.log();
-        return entry.bodyBytes() >= LARGE_BODY_BYTES && entry.logged() && log.loads() && !log.hasDelayedWrites();
+        return entry.bodyBytes() >= LARGE_BODY_BYTES
+                && entry.message().sharedBody() == null
+                && entry.logged()
+                && log.loads()
+                && !log.hasDelayedWrites();
     }
 
     private void releaseBody(QueueEntry entry) {

@@ -1,6 +1,8 @@
 package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.SharedBody;
+import io.jumpmq.broker.queue.backlog.SharedBodies;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -50,6 +52,16 @@ public final class UnackedMessages {
     /** The positions of the deliveries for which workers have asked for more time. */
     private final Set<Long> extended = new HashSet<>(0);
 
+    private final SharedBodies sharedBodies;
+
+    public UnackedMessages() {
+        this(new SharedBodies(SharedBody.Use.DELIVERED, (bytes, forDeliveries) -> {}));
+    }
+
+    public UnackedMessages(SharedBodies sharedBodies) {
+        this.sharedBodies = sharedBodies;
+    }
+
     public int count() {
         return count;
     }
@@ -78,6 +90,11 @@ public final class UnackedMessages {
         return (long) count * Message.OVERHEAD_BYTES + headerBytes + bytes - releasedBytes + unwrittenBytes();
     }
 
+    /** The part of the {@link #footprint} that is bodies which other queues may hold too. */
+    long sharedBytes() {
+        return sharedBodies.bytes();
+    }
+
     /** Applies a change that affects the size of one of the messages. */
     void update(QueueEntry entry, Consumer<QueueEntry> change) {
         account(-1, entry);
@@ -89,6 +106,11 @@ public final class UnackedMessages {
         bytes += sign * entry.bodyBytes();
         releasedBytes += sign * (entry.bodyBytes() - entry.residentBodyBytes());
         headerBytes += sign * entry.headerBytes();
+        if (sign > 0) {
+            sharedBodies.add(entry);
+        } else {
+            sharedBodies.remove(entry);
+        }
     }
 
     /** Adds a message that is not yet in the table. Returns the number of this attempt. */
@@ -244,6 +266,7 @@ public final class UnackedMessages {
         bytes = 0;
         releasedBytes = 0;
         headerBytes = 0;
+        sharedBodies.clear();
     }
 
     private void put(QueueEntry entry, int attempt, @Nullable DeliveryHolder holder) {

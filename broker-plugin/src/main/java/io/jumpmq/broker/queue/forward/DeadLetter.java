@@ -154,7 +154,7 @@ public final class DeadLetter {
         }
         MessageHeader header = dead.header().ofDeadLetter(changes, nowMillis);
         byte[] key = routingKey == null ? dead.routingKey() : routingKey.getBytes(UTF_8);
-        return new DeadLetter(new Message(exchange, key, header, dead.body()), path);
+        return new DeadLetter(dead.with(exchange, key, header), path);
     }
 
     /** The message to publish. */

@@ -18,11 +18,6 @@ public class QueueEntry {
     /** The value of {@link #expiresAtMillis} for a message that does not expire. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    /** The G1 region size that the start script sets. An array larger than half of it takes whole regions. */
-    private static final int REGION_BYTES = 4 << 20;
-
-    private static final int ARRAY_HEADER_BYTES = 16;
-
     private static final DeathReason[] DEATHS = DeathReason.values();
 
     private Message message;
@@ -337,9 +332,7 @@ public class QueueEntry {
      * body's last G1 region.
      */
     public int headerBytes() {
-        int array = ARRAY_HEADER_BYTES + residentBodyBytes();
-        int padding = array > REGION_BYTES / 2 ? Math.floorMod(-array, REGION_BYTES) : 0;
-        return message.footprint() - Message.OVERHEAD_BYTES - residentBodyBytes() + padding;
+        return message.footprint() - Message.OVERHEAD_BYTES - residentBodyBytes() + message.paddingBytes();
     }
 
     /** The memory that it takes until it is paged out. */

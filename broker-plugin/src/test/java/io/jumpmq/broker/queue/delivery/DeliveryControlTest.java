@@ -4,6 +4,8 @@ import static io.jumpmq.broker.queue.settings.DeliveryLimits.UNLIMITED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.SharedBody;
+import io.jumpmq.broker.queue.backlog.SharedBodies;
 import io.jumpmq.broker.queue.delivery.DeliveryControl.Pause;
 import io.jumpmq.broker.queue.limit.BackOff;
 import io.jumpmq.broker.queue.limit.Recipient;
@@ -26,7 +28,8 @@ class DeliveryControlTest {
 
     private static final DeliveryLimits ONE_UNSETTLED = new DeliveryLimits(null, 1);
 
-    private final UnackedMessages unacked = new UnackedMessages();
+    private final UnackedMessages unacked =
+            new UnackedMessages(new SharedBodies(SharedBody.Use.DELIVERED, (bytes, forDeliveries) -> {}));
     private final DeliveryControl control = new DeliveryControl(DeliveryLimits.NONE, unacked);
 
     private void holdOne() {

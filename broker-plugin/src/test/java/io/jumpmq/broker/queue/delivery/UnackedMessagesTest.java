@@ -3,6 +3,8 @@ package io.jumpmq.broker.queue.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.SharedBody;
+import io.jumpmq.broker.queue.backlog.SharedBodies;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.value.MessageProperties;
@@ -20,7 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests a queue's table of unsettled deliveries. An <i>attempt number</i> tells the deliveries of one message apart.
  */
 class UnackedMessagesTest {
-    private final UnackedMessages unacked = new UnackedMessages();
+    private final UnackedMessages unacked =
+            new UnackedMessages(new SharedBodies(SharedBody.Use.DELIVERED, (bytes, forDeliveries) -> {}));
 
     private static QueueEntry entry(long position) {
         return new QueueEntry(
