@@ -1,11 +1,13 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.message.SharedBody;
 import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.DelayOutput;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.backlog.SharedBodies;
 import io.jumpmq.broker.queue.dedup.Deduplication;
 import io.jumpmq.broker.queue.delay.DelayBacklog;
 import io.jumpmq.broker.queue.delay.DelayFeed;
@@ -43,7 +45,7 @@ final class QueueAssembly {
     private final QueueOutput output;
     private final QueueCounters counters = new QueueCounters();
     private final ConsumerCapacity capacity = new ConsumerCapacity();
-    private final UnackedMessages unacked = new UnackedMessages();
+    private final UnackedMessages unacked;
     private final QueueStorage storage;
     private final Forwarding forwarding;
     private final DeadLettering deadLetters;
@@ -62,6 +64,8 @@ final class QueueAssembly {
         this.name = name;
         this.output = output;
         this.storage = new QueueStorage(settings, log, output);
+        SharedBody.Use delivered = log.loads() ? SharedBody.Use.DELIVERED : SharedBody.Use.RESIDENT;
+        this.unacked = new UnackedMessages(new SharedBodies(delivered, output::addShared));
         DelayOutput delays = output.delays();
         Sum dead = new Sum();
         Sum forwarded = delays == null ? dead : new Sum();

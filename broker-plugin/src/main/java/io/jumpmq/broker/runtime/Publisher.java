@@ -239,7 +239,7 @@ public final class Publisher {
     public void send(Message message, QueuePort[] queues) {
         Publication.Settlement watched = watcher.watch(false);
         if (watched == null) {
-            handOver(message, queues);
+            handOver(message.forQueues(queues.length), queues);
         } else {
             send(message, 0, 0, new InFlight(queues, this::countIfDropped, watched));
         }
@@ -314,7 +314,10 @@ public final class Publisher {
     private void send(Message message, long sequenceNumber, int unconfirmed, InFlight inFlight) {
         QueuePort[] queues = inFlight.queues;
         Publication.Settlement settlement = countingDeadEnds(message, queues, inFlight);
-        handOver(new Publication(message, sequenceNumber, unconfirmed, queues.length, loop, settlement), queues);
+        handOver(
+                new Publication(
+                        message.forQueues(queues.length), sequenceNumber, unconfirmed, queues.length, loop, settlement),
+                queues);
     }
 
     /**
