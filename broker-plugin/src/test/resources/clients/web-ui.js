@@ -1742,21 +1742,19 @@ const scenarios = {
     await incident.getByText(/^Dropped [\d,]+ messages/).waitFor();
 
     window.expected.add(409);
-    await pressOnFirstScreen('hanging', 'Skip its message…');
-    await press(dialog, 'Cancel');
-    await incident.getByRole('button', {name: 'Show all 2 stuck keys'}).waitFor();
-    await incident.getByText('restart it after the skip').waitFor();
+    await pressOnFirstScreen('hanging', 'Show all 2 stuck keys');
+    await incident.getByText('has the next step').waitFor();
     const card = page.getByRole('region', {name: 'Stuck keys'});
     const skips = page.getByRole('button', {name: /^Skip( its message| selected)?…$/});
     const onlyWaits = card.locator('tr', {hasText: 'customer-14'}).getByText('Note 1');
     await onlyWaits.waitFor();
     await card.getByText(/^Note 1: .*may be healthy/).waitFor();
-    assert.strictEqual(await skips.count(), 2, 'only the banner and the first row offer a skip');
+    assert.strictEqual(await skips.count(), 1, 'only the first row has a skip, and the banner proposes none');
     await card.getByLabel('Search keys').fill('customer-14');
     await card.getByText('1 matching key').waitFor();
     await press(card, 'Select this page');
     await card.getByRole('button', {name: 'Select none'}).waitFor();
-    assert.strictEqual(await skips.count(), 1, 'only the banner offers a skip');
+    assert.strictEqual(await skips.count(), 0, 'a message that may be healthy has no skip');
     await press(card, 'Select none');
     await destroy(card, 'Skip all matches…');
     await page.getByText('There is no key to skip.').waitFor();

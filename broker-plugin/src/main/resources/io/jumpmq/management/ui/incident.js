@@ -162,15 +162,16 @@ export class Incident {
         const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
         const outcome = lastOutcome(oldest);
         const isPaused = oldest.state === "paused";
-        const offersSkip = oldest.sequence !== null && !oldest.may_be_healthy;
+        // A message that a consumer holds, or has only returned, may be healthy. The Overview proposes its skip when that is due.
+        const offersSkip = oldest.sequence !== null && !oldest.holder && (isPaused || oldest.state === "retrying");
         return banner(
             severity,
             "stuck",
             ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
             oldest.holder && ["Its consumer ", unbroken(oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
-            offersSkip && "A skip lets the key continue. It shows the message first, and then dead-letters it or asks whether to drop it.",
-            offersSkip && oldest.holder && " It frees no handler that hangs: if the consumer has only one, restart it after the skip.",
+            offersSkip && "A skip lets the key continue. Only a dead-letter exchange keeps a copy of the message, so set one first.",
+            oldest.holder && ["The ", h("a", { href: href("overview") }, "Overview"), " has the next step. "],
             oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
             help("stuck key", "parked key", "skip"),
             buttonRow(
