@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.cli.CommandLineRun;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
@@ -37,15 +38,16 @@ class RingExampleIT {
     }
 
     @Test
-    void noMessageIsLostOrOvertakenThroughAWeightChangeAndAKilledNode(@TempDir Path folder) throws Exception {
+    void noMessageIsLostOrOvertakenThroughAWeightChangeAKilledNodeAndARemovedQueue(@TempDir Path folder)
+            throws Exception {
         NodeProcess.startThree(folder, nodes);
         NodeProcess first = nodes.get(0); // All programs connect to it first.
         NodeProcess survivor = nodes.get(1);
         ProcessingLog handled = new ProcessingLog(folder.resolve("handled"));
         ProcessingLog confirmed = new ProcessingLog(folder.resolve("confirmed"));
         Process losing = start(handled, "RingConsumer.java", "payments-1");
-        start(handled, "RingConsumer.java", "payments-2");
-        start(handled, "RingConsumer.java", "payments-2");
+        List<Process> removed = List.of(
+                start(handled, "RingConsumer.java", "payments-2"), start(handled, "RingConsumer.java", "payments-2"));
         await("all consume", () -> first.get("consumers").size() == 3);
         Process publisher = start(confirmed, "RingPublisher.java");
 
@@ -71,6 +73,18 @@ class RingExampleIT {
         assertThat(buckets(survivor)).as("after the consumers have bound again").isEqualTo(400);
         assertThat(survivor.get("connections").findValuesAsText("user_provided_name"))
                 .contains("payments publisher", "payments-1 consumer", "payments-2 consumer");
+
+        // The manual's command removes a queue while the publisher is busy. Its active and its waiting consumer end.
+        publish(publisher, 3);
+        CommandLineRun drain = CommandLineRun.of(
+                "ring", "drain", "payments", "payments-2", "--delete", "--yes", "--uri", survivor.uri());
+        assertThat(drain.code()).as(drain.out() + drain.err()).isZero();
+        await("the removed queue's consumers have ended", () -> removed.stream().noneMatch(Process::isAlive));
+        assertThat(removed).allMatch(consumer -> consumer.exitValue() == 0);
+        publish(publisher, 3);
+        awaitAll(confirmed);
+        awaitAll(handled);
+        assertThat(buckets(survivor)).as("after the removal").isEqualTo(100);
     }
 
     private static int buckets(NodeProcess node) {
