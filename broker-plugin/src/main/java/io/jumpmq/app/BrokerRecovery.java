@@ -28,6 +28,7 @@ import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeSettings;
+import io.jumpmq.management.node.StartupBindings;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.session.ConnectionLimit;
 import io.jumpmq.session.Connections;
@@ -290,6 +291,7 @@ final class BrokerRecovery {
                 connections,
                 new Availability(),
                 new KeptObjects(),
+                new StartupBindings(),
                 memory,
                 settings.dataDirectory,
                 new NodeSettings(

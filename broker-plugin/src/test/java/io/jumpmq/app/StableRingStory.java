@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -53,6 +54,13 @@ final class StableRingStory extends Story {
         }
     }
 
+    /** The changes that a later bind or start could undo. Each story has one, among its events. */
+    enum Undoing {
+        DRAIN,
+        FILE_WEIGHT,
+        AUTOMATIC_RETIREMENT
+    }
+
     private interface Action {
         void run() throws IOException;
     }
@@ -61,6 +69,11 @@ final class StableRingStory extends Story {
     private static final String APPLICATION = "shop";
     private static final String OPERATOR = "ann";
     private static final String START = "(load_definitions)";
+    private static final String RETIRE_AFTER = "x-retire-after";
+
+    /** The queue of an {@link Undoing}. It exists only during that. */
+    private static final String VISITOR = "classic-visitor";
+
     private static final List<String> QUEUES = List.of("classic-1", "quorum-2", "classic-3", "quorum-4", "classic-5");
 
     /** Comes before the export in a directory. The export replaces its weight. */
@@ -72,6 +85,7 @@ final class StableRingStory extends Story {
 
     private final Path folder;
     private final RingSite site;
+    private final Undoing undoing;
     private final boolean hasDirectory = random.nextBoolean();
 
     /** The queues whose weights the operator has set since the export. */
@@ -84,6 +98,7 @@ final class StableRingStory extends Story {
         super(seed);
         this.folder = folder.resolve("seed-" + seed);
         site = new RingSite(this.folder, nodes, seed % 4 == 0);
+        undoing = Undoing.values()[Math.floorMod(seed, Undoing.values().length)];
     }
 
     @Override
@@ -101,6 +116,9 @@ final class StableRingStory extends Story {
                     putWeightsIntoFile();
                 }
                 happen(event);
+                if (event == Event.RESTART) {
+                    undo();
+                }
             }
         }
         Directories.delete(folder); // Each seed leaves hundreds of megabytes, so a long run would fill the disk.
@@ -151,17 +169,29 @@ final class StableRingStory extends Story {
             if (!before.weights().getOrDefault(queue, 0).equals(ring.weights().getOrDefault(queue, 0))) {
                 setByOperator.remove(queue);
                 if (author.equals(START)) {
-                    assertListedAsUndone(queue);
+                    assertListedAsUndone(queue, "in load_definitions", "user '" + OPERATOR + "'");
                 }
             }
         }
     }
 
-    private void assertListedAsUndone(String queue) {
+    private void assertListedAsUndone(String queue, String binder, String author) {
         counts.add("undone weight");
-        await().untilAsserted(() -> assertThat(operator().get("problems").json().path("problems"))
-                .anyMatch(row -> row.path("kind").asText().equals("weight_undone")
-                        && row.path("name").asText().equals(queue)));
+        await().untilAsserted(() -> assertThat(undoneCauses(queue))
+                .singleElement(STRING)
+                .contains("A bind " + binder, "which " + author + " had set"));
+    }
+
+    private List<String> undoneCauses(String queue) {
+        return operator()
+                .get("problems")
+                .json()
+                .path("problems")
+                .valueStream()
+                .filter(row -> row.path("kind").asText().equals("weight_undone")
+                        && row.path("name").asText().equals(queue))
+                .map(row -> row.path("cause").asText())
+                .toList();
     }
 
     /** Runs a step that must not change the ring at all. */
@@ -285,6 +315,80 @@ final class StableRingStory extends Story {
             declare(connection.createChannel(), ring.weights());
             Api.of(node).delete("connections/username/" + APPLICATION).expect(204);
             await().untilTrue(isRecovered);
+        }
+    }
+
+    // The changes that could be undone.
+
+    private void undo() throws IOException {
+        counts.add(undoing.name());
+        bindVisitor();
+        export();
+        switch (undoing) {
+            case DRAIN -> drainVisitor();
+            case FILE_WEIGHT -> raiseVisitorInFile();
+            case AUTOMATIC_RETIREMENT -> abandonVisitor();
+        }
+        step(
+                "deletion: " + VISITOR,
+                OPERATOR,
+                () -> operator().delete("queues/%2F/" + VISITOR).expect(204));
+        export();
+    }
+
+    /** The bind may wait for the end of a retirement. The history must still name the application. */
+    private void bindVisitor() throws IOException {
+        step("bind: " + VISITOR, APPLICATION, () -> {
+            bind(anyNode(), Map.of(VISITOR, 100));
+            await().until(() -> agreedRing().weights().getOrDefault(VISITOR, 0) == 100);
+        });
+    }
+
+    private void restartSomehow() throws IOException {
+        happen(pick(List.of(Event.RESTART, Event.RESTORE, site.size() == 1 ? Event.RESTART : Event.STORE_RECOVER)));
+    }
+
+    private void drainVisitor() throws IOException {
+        String line = "ring drain " + RING + " " + VISITOR + " --delete --yes" + pick(List.of("", " --move"));
+        step("drain", OPERATOR, () -> assertThat(command(line)).isZero());
+        restartSomehow();
+        assertListedAsUndone(VISITOR, "in load_definitions", "user '" + OPERATOR + "'");
+    }
+
+    private void raiseVisitorInFile() throws IOException {
+        for (JsonNode binding : file.path("bindings")) {
+            if (binding.path("destination").asText().equals(VISITOR)) {
+                ((ObjectNode) binding).put("routing_key", "300");
+            }
+        }
+        provide();
+        restartSomehow();
+        assertThat(undoneCauses(VISITOR)).isEmpty();
+        bindVisitor();
+        assertListedAsUndone(VISITOR, "by user '" + APPLICATION + "'", "load_definitions");
+    }
+
+    private void abandonVisitor() throws IOException {
+        step("automatic retirement", RETIRE_AFTER, this::consumeAllButVisitorUntilItRetires);
+        RingRecord retired = ring;
+        restartSomehow();
+        assertThat(ring).as("after a start whose file binds the retired queue").isEqualTo(retired);
+        bindVisitor();
+        assertThat(undoneCauses(VISITOR)).isEmpty();
+    }
+
+    private void consumeAllButVisitorUntilItRetires() throws IOException {
+        String policy = "{\"pattern\":\"" + RING + "\",\"priority\":1,\"definition\":{\"retire-after\":2000}}";
+        try (Connection connection = connect(anyNode(), false)) {
+            Channel channel = connection.createChannel();
+            for (String queue : ring.weights().keySet()) {
+                if (!queue.equals(VISITOR)) {
+                    channel.basicConsume(queue, true, (tag, delivery) -> {}, tag -> {});
+                }
+            }
+            operator().put("policies/%2F/retire", policy).expect(201);
+            await().until(() -> !agreedRing().weights().containsKey(VISITOR));
+            operator().delete("policies/%2F/retire").expect(204);
         }
     }
 

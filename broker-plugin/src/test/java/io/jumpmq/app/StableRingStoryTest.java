@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A key moves only when a user or a definitions file changes a weight, or an operator imports or reverts the ring. */
+/**
+ * A key moves only when a user, a definitions file or a retirement changes a weight, or an operator imports or reverts the
+ * ring. A bind that undoes an operator's or a file's weight is listed with that author.
+ */
 class StableRingStoryTest {
     private static final String OUTDATED_EXPORT = "start with equal weights and other buckets";
 
@@ -26,7 +29,16 @@ class StableRingStoryTest {
 
     @Test
     void onOneNode() {
-        run(Seeds.from(1, 4), 1, OUTDATED_EXPORT, "undone weight", "import that moves keys", "revert that moves keys");
+        run(
+                Seeds.from(1, 4),
+                1,
+                OUTDATED_EXPORT,
+                "undone weight",
+                "import that moves keys",
+                "revert that moves keys",
+                "DRAIN",
+                "FILE_WEIGHT",
+                "AUTOMATIC_RETIREMENT");
     }
 
     @Test

@@ -302,7 +302,7 @@ class EditedRingImportTest extends BrokerScene {
         assertThat(get("rings/%2F/x/retirements")).hasSize(1);
 
         file = (ObjectNode) get("definitions/%2F");
-        assertThat(file.path("rings").toString()).doesNotContain("\"c\"");
+        assertThat(file.at("/rings/0/buckets").toString()).contains("\"a\"").doesNotContain("\"c\"");
         addBinding("c", 10);
 
         assertThat(skipped(importInto("%2F")))

@@ -122,7 +122,7 @@ class StartupRingTest extends BrokerScene {
         restartWith(file.toString());
 
         assertThat(get("rings/%2F/x/history").at("/0/user").asText()).isEqualTo("(load_definitions)");
-        assertUndone("from 30, which an operator had set, to 10");
+        assertUndone("from 30, which user 'guest' had set, to 10");
         run(problems(UNDONE).get(0).path("command").asText().substring("jumpmq ".length()) + " --yes");
         JsonNode pinned = ring();
         restartWith(file.toString());
@@ -145,7 +145,7 @@ class StartupRingTest extends BrokerScene {
 
         restartWith(file.toString());
 
-        assertUndone("from 10, which an operator had set, to 30");
+        assertUndone("from 10, which user 'guest' had set, to 30");
         run("ring set x a=30 --yes");
         restartWith(file.toString());
         assertThat(problems(UNDONE)).isEmpty();
@@ -160,7 +160,7 @@ class StartupRingTest extends BrokerScene {
 
         restartWith(file.toString());
 
-        assertUndone("from 0, which an operator had set, to 10");
+        assertUndone("from 0, which user 'guest' had set, to 10");
     }
 
     @Test

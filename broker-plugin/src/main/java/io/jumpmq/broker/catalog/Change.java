@@ -599,6 +599,23 @@ public sealed interface Change {
         }
     }
 
+    /** Records or replaces an {@link AuthoredWeight}. Its destination need not exist. It does not change the ring. */
+    record AuthoredWeightSet(String vhost, String exchange, AuthoredWeight weight) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.authoredWeightSet(this);
+        }
+    }
+
+    /** Removes an {@link AuthoredWeight}. It does not change the ring. */
+    record AuthoredWeightRemoved(String vhost, String exchange, DestinationKind kind, String destination)
+            implements Shrinking {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.authoredWeightRemoved(this);
+        }
+    }
+
     /**
      * Adds an entry to a ring's history, ahead of the change that it describes.
      *
@@ -803,6 +820,10 @@ public sealed interface Change {
         R operatorWeightSet(OperatorWeightSet change);
 
         R operatorWeightRemoved(OperatorWeightRemoved change);
+
+        R authoredWeightSet(AuthoredWeightSet change);
+
+        R authoredWeightRemoved(AuthoredWeightRemoved change);
 
         R ringNoted(RingNoted change);
 

@@ -66,6 +66,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         vhost(deleted.vhost(), deleted).exchanges.remove(deleted.name());
         vhost(deleted.vhost(), deleted).ringWaits().exchangeDeleted(deleted.name());
         vhost(deleted.vhost(), deleted).operatorWeights().deleted(DestinationKind.EXCHANGE, deleted.name());
+        vhost(deleted.vhost(), deleted).authoredWeights().exchangeDeleted(deleted.name());
         return true;
     }
 
@@ -295,6 +296,22 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean operatorWeightRemoved(Change.OperatorWeightRemoved removed) {
         vhost(removed.vhost(), removed)
                 .operatorWeights()
+                .remove(removed.exchange(), removed.kind(), removed.destination());
+        return false;
+    }
+
+    @Override
+    public Boolean authoredWeightSet(Change.AuthoredWeightSet set) {
+        VirtualHost vhost = vhost(set.vhost(), set);
+        vhost.requireExchange(set.exchange());
+        vhost.authoredWeights().put(set.exchange(), set.weight());
+        return false;
+    }
+
+    @Override
+    public Boolean authoredWeightRemoved(Change.AuthoredWeightRemoved removed) {
+        vhost(removed.vhost(), removed)
+                .authoredWeights()
                 .remove(removed.exchange(), removed.kind(), removed.destination());
         return false;
     }

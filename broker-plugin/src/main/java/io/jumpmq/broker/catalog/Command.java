@@ -484,7 +484,7 @@ public sealed interface Command {
      * {@link Retirement}.
      */
     record RetireQueues(String vhost, String exchange, List<String> queues, OptionalLong ifEpoch)
-            implements OfRetirement {
+            implements OfRetirement, OfWeights {
         public RetireQueues {
             queues = List.copyOf(queues);
         }
@@ -588,11 +588,28 @@ public sealed interface Command {
      *
      * @param ifEpoch if present, the command fails unless the ring has this epoch
      */
-    record SetWeights(String vhost, String exchange, List<Weight> weights, OptionalLong ifEpoch)
-            implements InVirtualHost {
+    record SetWeights(String vhost, String exchange, List<Weight> weights, OptionalLong ifEpoch) implements OfWeights {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.setWeights(this);
+        }
+    }
+
+    /** A command whose weights the catalog records with their {@linkplain AuthoredWeight author}. */
+    sealed interface OfWeights extends InVirtualHost {
+        String exchange();
+    }
+
+    /**
+     * Records the author of a weight that an import sets, unless an operator has set the destination's weight. It does not
+     * change the ring, and does nothing if the ring is gone.
+     *
+     * @param author {@link Author#FILE}, or the author that an export names
+     */
+    record RecordWeight(String vhost, String exchange, Weight weight, Author author) implements OfWeights {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.recordWeight(this);
         }
     }
 
@@ -603,7 +620,7 @@ public sealed interface Command {
      * Pins weights, so that binds no longer change them. It does not change the ring: each destination must have its
      * weight already, or be off the ring.
      */
-    record PinWeights(String vhost, String exchange, List<Weight> weights) implements OfPins {
+    record PinWeights(String vhost, String exchange, List<Weight> weights) implements OfPins, OfWeights {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.pinWeights(this);
@@ -622,7 +639,7 @@ public sealed interface Command {
     record RingArray(HashAlgorithm algorithm, long epoch, List<Weight> runs) {}
 
     /** Replaces a ring and its bindings with an exported one. The ring's epoch still only increases. */
-    record RestoreRing(String vhost, String exchange, RingArray array, OptionalLong ifEpoch) implements InVirtualHost {
+    record RestoreRing(String vhost, String exchange, RingArray array, OptionalLong ifEpoch) implements OfWeights {
         @Override
         public <R> R accept(Visitor<R> visitor) {
             return visitor.restoreRing(this);
@@ -906,6 +923,8 @@ public sealed interface Command {
         R pinWeights(PinWeights command);
 
         R unpinWeight(UnpinWeight command);
+
+        R recordWeight(RecordWeight command);
 
         R restoreRing(RestoreRing command);
 

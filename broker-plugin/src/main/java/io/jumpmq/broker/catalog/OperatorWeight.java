@@ -2,7 +2,8 @@ package io.jumpmq.broker.catalog;
 
 /**
  * A weight that an operator has given to a ring's destination. A bind with another weight <i>undoes</i> it, unless it
- * is pinned.
+ * is pinned. This record decides binds and unbinds, and ends with its destination. An {@link AuthoredWeight} says who has
+ * set the weight.
  *
  * @param weight 0 if the operator has taken the destination off the ring
  * @param boundKey the key with which a client last bound the destination, and will unbind it; empty if there is none

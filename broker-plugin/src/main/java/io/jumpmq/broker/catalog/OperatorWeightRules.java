@@ -1,10 +1,7 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.BindingRecord;
-import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.plugin.Destination;
-import io.jumpmq.ring.RingChange;
-import io.jumpmq.ring.RingState;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
@@ -41,19 +38,7 @@ public final class OperatorWeightRules {
                 || decided.stream().noneMatch(Change.RingRestored.class::isInstance)) {
             return List.of();
         }
-        RingState<RingMember> before = Rings.require(vhost, command.exchange()).state();
-        List<Command.Weight> changed = new ArrayList<>();
-        new RingChange<>(before, Rings.restored(vhost, command.exchange(), command.array()))
-                .weights()
-                .forEach((member, weight) -> {
-                    if (weight.changed()) {
-                        changed.add(new Command.Weight(
-                                DestinationKind.of(member.destination()),
-                                member.destination().name(),
-                                weight.after()));
-                    }
-                });
-        return recordAll(vhost, command.exchange(), changed, false);
+        return recordAll(vhost, command.exchange(), Rings.changedWeights(vhost, command), false);
     }
 
     public static List<Change> pin(VirtualHost vhost, Command.PinWeights command) {

@@ -6,6 +6,7 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.Ring;
+import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingSnapshot;
 import io.jumpmq.ring.RingState;
@@ -78,7 +79,8 @@ public final class Rings {
             }
             ExchangeName ring = change instanceof Change.OfRing of ? new ExchangeName(of.vhost(), of.exchange()) : null;
             if (ring != null && (declared.contains(ring) || isRing(catalog, ring)) && noted.add(ring)) {
-                all.add(new Change.RingNoted(ring.vhost, ring.name, atMillis, user, AS_IT_IS));
+                all.add(new Change.RingNoted(
+                        ring.vhost, ring.name, atMillis, authorOf(change, catalog, user), AS_IT_IS));
             }
             all.add(
                     change instanceof Change.OrderLost order
@@ -89,6 +91,21 @@ public final class Rings {
                             : change);
         }
         return all;
+    }
+
+    /** A deferred bind takes effect through a later command, but keeps the author who sent it. */
+    private static String authorOf(Change change, Catalog catalog, String user) {
+        if (!(change instanceof Change.BindingAdded added)) {
+            return user;
+        }
+        VirtualHost vhost = catalog.vhost(added.vhost());
+        if (vhost == null) {
+            return user;
+        }
+        Retirement running = RetirementRules.runningOn(vhost, added.source(), added.kind(), added.destination());
+        AuthoredWeight retired = vhost.authoredWeights().of(added.source(), added.kind(), added.destination());
+        boolean wasDeferred = running != null && !running.binds().isEmpty();
+        return wasDeferred && retired != null && !retired.binder().isEmpty() ? retired.binder() : user;
     }
 
     private static boolean isRing(Catalog catalog, ExchangeName name) {
@@ -261,6 +278,23 @@ public final class Rings {
         RingState<RingMember> before = require(vhost, restore.exchange()).state();
         requireEpoch(exchange, before, restore.ifEpoch().orElse(before.epoch()));
         return sameRouting(before, after) ? List.of() : changes(vhost, exchange, after);
+    }
+
+    /** The new weights of the destinations whose weights a restore changes. */
+    static List<Command.Weight> changedWeights(VirtualHost vhost, Command.RestoreRing restore) {
+        RingState<RingMember> before = require(vhost, restore.exchange()).state();
+        List<Command.Weight> changed = new ArrayList<>();
+        new RingChange<>(before, restored(vhost, restore.exchange(), restore.array()))
+                .weights()
+                .forEach((member, weight) -> {
+                    if (weight.changed()) {
+                        changed.add(new Command.Weight(
+                                DestinationKind.of(member.destination()),
+                                member.destination().name(),
+                                weight.after()));
+                    }
+                });
+        return changed;
     }
 
     /** Returns the change that restores an earlier state of a ring; empty if one of its destinations was deleted. */

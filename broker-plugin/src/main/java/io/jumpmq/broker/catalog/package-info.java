@@ -6,7 +6,8 @@
  * only {@link Catalog#apply} changes the state.
  *
  * <p>The catalog records each weight that an operator sets on a ring as an {@link OperatorWeight}. If that weight is
- * pinned, every bind of the destination gets it.
+ * pinned, every bind of the destination gets it. An {@link AuthoredWeight} says who has set a weight, so that a bind which
+ * undoes it can be reported.
  *
  * <p>Each {@link VirtualHost} routes messages through its exchanges.
  */

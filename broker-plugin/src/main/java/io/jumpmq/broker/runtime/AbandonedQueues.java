@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.RetirementPermissions;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.Retirements;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
@@ -37,9 +38,6 @@ import org.jspecify.annotations.Nullable;
  * class runs on one event loop.
  */
 public final class AbandonedQueues {
-    /** The user name that a ring's history shows for these retirements. */
-    private static final String USER = "x-retire-after";
-
     private static final long POLL_MILLIS = 1_000;
 
     /** How much later than {@code x-retire-after} a queue may retire. */
@@ -276,7 +274,7 @@ public final class AbandonedQueues {
                     .forEach(absence -> absence.triedMillis = loop.nowMillis());
             List<String> names = queues.stream().map(QueueRecord::name).toList();
             Command command = new Command.RetireQueues(exchange.vhost(), exchange.name(), names, OptionalLong.empty());
-            context.commands().submit(loop, command, USER, false, outcome -> {
+            context.commands().submit(loop, command, Authors.RETIRE_AFTER, false, outcome -> {
                 if (!outcome.changes().isEmpty()) {
                     queues.stream()
                             .flatMap(queue -> Stream.ofNullable(absences.get(queue)))

@@ -1,13 +1,17 @@
 package io.jumpmq.management.definitions;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.Author;
+import io.jumpmq.broker.catalog.AuthoredWeight;
+import io.jumpmq.broker.catalog.AuthoredWeightRules;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
+import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.plugin.RefusedException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -15,8 +19,11 @@ import java.util.OptionalLong;
  * away and back at each import.
  */
 final class RingBindings {
-    /** @param isReplaced whether a later file of {@code load_definitions} binds the same destination */
-    private record Binding(ImportElement element, Command.Bind bind, boolean isReplaced) {}
+    /**
+     * @param recording the command that makes the file the author of the weight
+     * @param isReplaced whether a later file of {@code load_definitions} binds the same destination
+     */
+    private record Binding(ImportElement element, Command.Bind bind, Optional<Command> recording, boolean isReplaced) {}
 
     private final ImportPlan plan;
     private final ObjectName ring;
@@ -43,14 +50,28 @@ final class RingBindings {
 
     void add(ImportElement element, Command.Bind bind) {
         ObjectName destination = new ObjectName(bind.vhost(), bind.kind(), bind.destination());
+        if (plan.isStartup() && bind.kind() == DestinationKind.QUEUE) {
+            plan.node().startupBindings().add(ring.vhost(), ring.name(), bind.destination());
+            if (staysRetired(bind)) {
+                element.skip("the broker has retired the queue, because it had no consumer. It returns to the ring when"
+                        + " a client binds it, or with: "
+                        + new NextCommand(
+                                "ring set", ring.vhost(), ring.name(), bind.destination() + "=" + bind.key()));
+                return;
+            }
+        }
         element.add(bind, List.of(ring, destination));
         boolean isReplaced = plan.startup()
                 .filter(files -> files.isBoundLater(element.fields().node()))
                 .isPresent();
         Binding earlier = last.remove(destination);
-        last.put(destination, new Binding(element, bind, isReplaced));
+        Optional<Command> recording = isReplaced ? Optional.empty() : recording(destination, bind);
+        // The record precedes the bind, which would otherwise count as undoing the weight of an earlier file.
+        recording.ifPresent(command -> element.first(List.of(command)));
+        last.put(destination, new Binding(element, bind, recording, isReplaced));
         if (earlier != null && existing.weight(destination) > 0) {
             earlier.element.omit(earlier.bind);
+            earlier.recording.ifPresent(earlier.element::omit);
         }
         // Repeating an operator's weight would make the ring forget the key of the client's bind.
         if (isReplaced || (bind.arguments().isEmpty() && existing.hasOperatorsWeight(destination, bind.key()))) {
@@ -58,17 +79,31 @@ final class RingBindings {
         }
     }
 
+    /** Whether a start leaves a queue off the ring. An empty ring needs every queue, because it drops all messages. */
+    private boolean staysRetired(Command.Bind bind) {
+        return !existing.isEmpty()
+                && authored(bind).filter(AuthoredWeight::isRetiredByBroker).isPresent();
+    }
+
+    private Optional<AuthoredWeight> authored(Command.Bind bind) {
+        return Optional.ofNullable(plan.catalog().vhost(ring.vhost()))
+                .map(vhost -> vhost.authoredWeights().of(ring.name(), bind.kind(), bind.destination()));
+    }
+
     /** The weight that the file gives each destination, in the file's order. */
     Map<ObjectName, Integer> weights() {
         Map<ObjectName, Integer> weights = new LinkedHashMap<>();
-        last.forEach((destination, binding) -> {
-            try {
-                weights.put(destination, ConsistentHashExchange.weight(binding.bind.key()));
-            } catch (RefusedException e) {
-                // The catalog refuses that binding, with an error that names it.
-            }
-        });
+        last.forEach(
+                (destination, binding) -> weightOf(binding.bind).ifPresent(weight -> weights.put(destination, weight)));
         return weights;
+    }
+
+    private static Optional<Integer> weightOf(Command.Bind bind) {
+        try {
+            return Optional.of(ConsistentHashExchange.weight(bind.key()));
+        } catch (RefusedException e) {
+            return Optional.empty(); // The catalog refuses that binding, with an error that names it.
+        }
     }
 
     /** The weights that these bindings change on the existing ring. */
@@ -85,27 +120,25 @@ final class RingBindings {
     }
 
     /**
-     * Makes the catalog list each weight as undone that a user has set since the export, and that these bindings replace.
-     * The catalog records an operator's weight only if it differs from the key of the last bind. A bind while the weight
-     * is pinned changes that key and nothing else, so the record exists when the binding itself is applied.
+     * The command that makes the file the author of a bind's weight. It is empty if a pin overrides that weight, or if the
+     * ring already has it and no earlier file has set another.
      */
-    void recordUndoneWeights(long exportedEpoch) {
-        if (!plan.catalog().cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
-            return;
-        }
-        changes().keySet().stream()
-                .filter(destination -> existing.hasUnrecordedWeight(destination, exportedEpoch))
-                .forEach(destination -> {
-                    Binding binding = Objects.requireNonNull(last.get(destination));
-                    Command.Weight present =
-                            new Command.Weight(destination.kind(), destination.name(), existing.weight(destination));
-                    binding.element.first(List.of(
-                            epochCheck(),
-                            new Command.PinWeights(ring.vhost(), ring.name(), List.of(present)),
-                            binding.bind,
-                            new Command.UnpinWeight(
-                                    ring.vhost(), ring.name(), destination.kind(), destination.name())));
-                });
+    private Optional<Command> recording(ObjectName destination, Command.Bind bind) {
+        Optional<Integer> ofEarlierFile = authored(bind)
+                .filter(set -> set.author().role() == Author.Role.FILE)
+                .map(AuthoredWeight::weight);
+        return weightOf(bind)
+                .filter(weight -> existing.pin(destination).isEmpty())
+                .filter(weight -> weight != existing.weight(destination)
+                        || !ofEarlierFile.orElse(weight).equals(weight))
+                .flatMap(weight -> recording(new Command.Weight(bind.kind(), bind.destination(), weight), Author.FILE));
+    }
+
+    /** The command that records a weight's author; empty while a node of an earlier release is a member. */
+    Optional<Command> recording(Command.Weight weight, Author author) {
+        return plan.catalog().cluster().allKnow(AuthoredWeightRules.VERSION)
+                ? Optional.of(new Command.RecordWeight(ring.vhost(), ring.name(), weight, author))
+                : Optional.empty();
     }
 
     /** Warns if these bindings have moved keys. Call it once they are applied, unless the file's buckets were too. */

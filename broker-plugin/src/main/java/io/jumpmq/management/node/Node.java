@@ -40,6 +40,7 @@ public record Node(
         Connections connections,
         Availability availability,
         KeptObjects keptObjects,
+        StartupBindings startupBindings,
         MemoryBudget memory,
         @Nullable Path dataDirectory,
         NodeSettings settings,
@@ -50,6 +51,42 @@ public record Node(
 
     /** The global parameter that holds the cluster's name. */
     public static final String CLUSTER_NAME = "cluster_name";
+
+    /** A node that has not read {@code load_definitions} yet. */
+    public Node(
+            String name,
+            String version,
+            Cluster cluster,
+            SteadyClock clock,
+            Broker broker,
+            Connections connections,
+            Availability availability,
+            KeptObjects keptObjects,
+            MemoryBudget memory,
+            @Nullable Path dataDirectory,
+            NodeSettings settings,
+            MessageFormat format,
+            List<Plugin> plugins,
+            Supplier<List<Listener>> listeners,
+            Supplier<List<Certificates>> linkCertificates) {
+        this(
+                name,
+                version,
+                cluster,
+                clock,
+                broker,
+                connections,
+                availability,
+                keptObjects,
+                new StartupBindings(),
+                memory,
+                dataDirectory,
+                settings,
+                format,
+                plugins,
+                listeners,
+                linkCertificates);
+    }
 
     /** The command that sets the cluster's name. */
     public static Command nameCluster(String name) {
@@ -76,6 +113,7 @@ public record Node(
                 new Connections(connections.limit()),
                 new Availability(),
                 new KeptObjects(),
+                new StartupBindings(),
                 other.memory(),
                 dataDirectory,
                 settings,

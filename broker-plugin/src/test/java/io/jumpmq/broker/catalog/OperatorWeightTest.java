@@ -217,12 +217,11 @@ class OperatorWeightTest {
     }
 
     @Test
-    void olderRoutersDoNotGetPinsAndKeepWorking() {
+    void routersOfAReleaseWithoutPinsDoNotGetThemAndKeepWorking() {
         pin(3);
-        for (OlderRouters routers : OlderRouters.values()) {
-            assertThat(routers.unsupportedIn(node.catalog.snapshot())).isEmpty();
-            assertThat(node.catalog.snapshot().stream().filter(routers::reads))
-                    .noneMatch(Change.OperatorWeightSet.class::isInstance);
-        }
+        OlderRouters routers = OlderRouters.RELEASE_0_4;
+        assertThat(routers.unsupportedIn(node.catalog.snapshot())).isEmpty();
+        assertThat(node.catalog.snapshot().stream().filter(routers::reads))
+                .noneMatch(Change.OperatorWeightSet.class::isInstance);
     }
 }

@@ -3,6 +3,7 @@ package io.jumpmq.store.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.Author;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
@@ -339,7 +340,8 @@ class DecisionsTest {
         all.addAll(List.of(Command.OfShovel.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.OfRetirement.class.getPermittedSubclasses()));
         all.addAll(List.of(Command.OfPins.class.getPermittedSubclasses()));
-        all.remove(Command.OfPins.class);
+        all.addAll(List.of(Command.OfWeights.class.getPermittedSubclasses()));
+        all.removeAll(List.of(Command.OfPins.class, Command.OfWeights.class));
         all.removeAll(List.of(Command.InVirtualHost.class, Command.OfShovel.class, Command.OfRetirement.class));
         all.removeIf(Command.OfReplicas.class::isAssignableFrom); // ReplicaInvariantsTest generates these commands.
         assertThat(seen).as("kinds").isEqualTo(all);
@@ -796,9 +798,15 @@ class DecisionsTest {
                                     List.of(new TenantOverride("t", TenantOverride.Rule.RATE, "5/s")),
                                     7);
                 case 17 ->
-                    switch (random.nextInt(4)) {
+                    switch (random.nextInt(5)) {
                         case 0 -> new Command.PinWeights(vhost(), exchange(), weights());
                         case 1 -> new Command.UnpinWeight(vhost(), exchange(), DestinationKind.QUEUE, queue());
+                        case 2 ->
+                            new Command.RecordWeight(
+                                    vhost(),
+                                    exchange(),
+                                    new Command.Weight(DestinationKind.QUEUE, queue(), 2),
+                                    Author.FILE);
                         default -> new Command.SetWeights(vhost(), exchange(), weights(), epoch());
                     };
                 case 19 ->

@@ -183,6 +183,8 @@ public final class ChangeCodec {
             .add(82, Change.QueueChanged.class)
             .add(85, Change.OperatorWeightSet.class)
             .add(86, Change.OperatorWeightRemoved.class)
+            .add(87, Change.AuthoredWeightSet.class)
+            .add(88, Change.AuthoredWeightRemoved.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

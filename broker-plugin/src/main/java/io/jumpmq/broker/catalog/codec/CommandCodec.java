@@ -98,7 +98,8 @@ public final class CommandCodec {
             .add(90, Command.OverrideTenants.class)
             .add(91, Command.ChangeQueue.class)
             .add(95, Command.PinWeights.class)
-            .add(96, Command.UnpinWeight.class);
+            .add(96, Command.UnpinWeight.class)
+            .add(97, Command.RecordWeight.class);
 
     private CommandCodec() {}
 

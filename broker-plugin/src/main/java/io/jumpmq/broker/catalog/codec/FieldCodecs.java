@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.catalog.Author;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.Policy;
@@ -81,6 +82,7 @@ final class FieldCodecs {
         put(ReplicaRequest.Kind.class, TEXT.map(ReplicaRequest.Kind::valueOf, ReplicaRequest.Kind::name));
         put(LostOrder.Cause.class, TEXT.map(LostOrder.Cause::valueOf, LostOrder.Cause::name));
         put(TenantOverride.Rule.class, TEXT.map(TenantOverride.Rule::valueOf, TenantOverride.Rule::name));
+        put(Author.Role.class, TEXT.map(Author.Role::valueOf, Author.Role::name));
         put(Policy.Target.class, TEXT.map(Policy.Target::valueOf, Policy.Target::name));
         put(Policy.class, StoredPolicy.CODEC);
         put(

@@ -1,5 +1,7 @@
 package io.jumpmq.broker.catalog.decision;
 
+import io.jumpmq.broker.catalog.Author;
+import io.jumpmq.broker.catalog.AuthoredWeightRules;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
@@ -62,12 +64,20 @@ public final class Decisions implements Command.Visitor<List<Change>> {
      *
      * @throws AmqpException if the command is refused
      */
-    public static List<Change> decide(Catalog catalog, Command command) {
+    public static List<Change> decide(Catalog catalog, Command command, Author author) {
         new ShovelDecisions(catalog).requireKeepsBuffers(command);
-        return decideForShovel(catalog, command);
+        List<Change> decided = decideForShovel(catalog, command);
+        List<Change> authors = AuthoredWeightRules.decide(catalog, command, author, decided);
+        authors.forEach(ChangeCodec::require);
+        return concat(decided, authors);
     }
 
-    /** As {@link #decide}, but the command may unbind the buffer of a shovel. */
+    /** The same for a command whose author is unknown or does not matter. */
+    public static List<Change> decide(Catalog catalog, Command command) {
+        return decide(catalog, command, Author.OPERATOR);
+    }
+
+    /** As {@link #decide}, but the command may unbind the buffer of a shovel, and records no author. */
     static List<Change> decideForShovel(Catalog catalog, Command command) {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
@@ -218,6 +228,13 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> unpinWeight(Command.UnpinWeight command) {
         return OperatorWeightRules.unpin(vhost(command), command);
+    }
+
+    /** {@link AuthoredWeightRules} adds its only change. */
+    @Override
+    public List<Change> recordWeight(Command.RecordWeight command) {
+        RingUpgrade.requireProposable(command, catalog);
+        return List.of();
     }
 
     @Override

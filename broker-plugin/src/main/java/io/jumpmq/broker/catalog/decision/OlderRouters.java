@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * a node withholds it from an old router. If routing does, the node refuses the command that would produce it.
  */
 public enum OlderRouters {
-    RELEASE_0_4(81);
+    RELEASE_0_4(81),
+    RELEASES_0_5_TO_1_0(86);
 
     /** The highest tag in {@link ChangeCodec} that these routers know. */
     private final int lastTag;
@@ -31,15 +32,27 @@ public enum OlderRouters {
 
     /** The routers of a release; null if they can read every change. */
     public static @Nullable OlderRouters of(String version) {
-        return version.equals("0.4.0") ? RELEASE_0_4 : null;
+        return switch (version) {
+            case "0.4.0" -> RELEASE_0_4;
+            case "0.5.0", "0.6.0", "1.0.0" -> RELEASES_0_5_TO_1_0;
+            default -> null;
+        };
     }
 
     /**
      * Whether this change must be withheld from these routers, which get a catalog snapshot instead. That holds for
-     * operators' weights, since only nodes decide binds.
+     * the records of weights that they do not know, since only nodes decide binds.
      */
-    private static boolean omits(Change change) {
-        return change instanceof Change.OperatorWeightSet || change instanceof Change.OperatorWeightRemoved;
+    private boolean omits(Change change) {
+        return (change instanceof Change.OperatorWeightSet
+                        || change instanceof Change.OperatorWeightRemoved
+                        || change instanceof Change.AuthoredWeightSet
+                        || change instanceof Change.AuthoredWeightRemoved)
+                && !knowsTagOf(change);
+    }
+
+    private boolean knowsTagOf(Change change) {
+        return Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= lastTag;
     }
 
     /** Whether these routers can apply a change. */
@@ -68,12 +81,12 @@ public enum OlderRouters {
     }
 
     private @Nullable String unsupported(Change change) {
-        if (change instanceof Change.ExchangeDeclared exchange && exchange.seeded()) {
+        if (this == RELEASE_0_4 && change instanceof Change.ExchangeDeclared exchange && exchange.seeded()) {
             return "the argument " + ConsistentHashExchange.SEED;
-        } else if (change instanceof Change.QueueChanged) {
+        } else if (this == RELEASE_0_4 && change instanceof Change.QueueChanged) {
             return "changing a queue";
         }
-        return omits(change) || Byte.toUnsignedInt(ChangeCodec.encode(change)[0]) <= lastTag
+        return omits(change) || knowsTagOf(change)
                 ? null
                 : "the catalog record " + change.getClass().getSimpleName();
     }

@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog.decision;
 
 import static io.jumpmq.broker.exchange.ConsistentHashExchange.SEED;
 
+import io.jumpmq.broker.catalog.AuthoredWeightRules;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
@@ -15,16 +16,18 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Keeps pins and seeds compatible with earlier releases. An older node cannot read an operator's weight. It stores the
+ * Keeps pins, authors and seeds compatible with earlier releases. An older node cannot read an operator's weight. It stores the
  * argument {@code hash-seed} and ignores it, so all nodes must do the same while it is in the cluster.
  */
 public final class RingUpgrade {
     private RingUpgrade() {}
 
-    /** Refuses a pin, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
+    /** Refuses a pin, an author, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
     public static void requireProposable(Command command, Catalog catalog) {
         if (command instanceof Command.OfPins && !catalog.cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
             throw ClusterRecord.unsupported("pinning a weight");
+        } else if (command instanceof Command.RecordWeight && !catalog.cluster().allKnow(AuthoredWeightRules.VERSION)) {
+            throw ClusterRecord.unsupported("recording the author of a weight");
         } else if (command instanceof Command.DeclareExchange declare
                 && declare.ignoresSeed()
                 && !catalog.cluster().allKnow(ClusterRecord.IGNORED_SEEDS)) {
@@ -40,7 +43,7 @@ public final class RingUpgrade {
     }
 
     /**
-     * Refuses to admit a node that does not support the seeds and operators' weights that exist. Comparing catalog
+     * Refuses to admit a node that does not support the seeds, operators' weights and authors that exist. Comparing catalog
      * versions is not enough: a cluster founded from a standalone node starts at a low version, but keeps that node's rings.
      */
     static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
@@ -52,6 +55,9 @@ public final class RingUpgrade {
             } else if (command.catalogVersion() < ClusterRecord.HASH_SEEDS
                     && vhost.exchanges().stream().anyMatch(exchange -> exchange.seed() != 0)) {
                 throw AdmissionRefusal.unsupported(command, "rings with a " + SEED);
+            } else if (command.catalogVersion() < AuthoredWeightRules.VERSION
+                    && !vhost.authoredWeights().isEmpty()) {
+                throw AdmissionRefusal.unsupported(command, "records of who has set the rings' weights");
             }
         }
     }

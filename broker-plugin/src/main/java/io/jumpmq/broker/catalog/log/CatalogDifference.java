@@ -117,6 +117,8 @@ public final class CatalogDifference {
             return replaced.contains(exchange(one.vhost(), one.exchange()));
         } else if (change instanceof Change.OrderLost one) {
             return replaced.contains(exchange(one.vhost(), one.exchange()));
+        } else if (change instanceof Change.AuthoredWeightSet one) {
+            return replaced.contains(exchange(one.vhost(), one.exchange()));
         } else if (change instanceof Change.RetirementSet one) {
             return replaced.contains(exchange(one.vhost(), one.retirement().exchange()));
         }
@@ -261,6 +263,13 @@ public final class CatalogDifference {
                     one.exchange(),
                     one.weight().kind(),
                     one.weight().destination());
+        } else if (change instanceof Change.AuthoredWeightSet one) {
+            return List.of(
+                    "authored weight",
+                    one.vhost(),
+                    one.exchange(),
+                    one.weight().kind(),
+                    one.weight().destination());
         } else if (change instanceof Change.UserPut one) {
             return List.of("user", one.name());
         } else if (change instanceof Change.PermissionSet one) {
@@ -309,6 +318,12 @@ public final class CatalogDifference {
                     one.vhost(), one.retirement().exchange(), one.retirement().queue());
         } else if (change instanceof Change.OperatorWeightSet one) {
             return new Change.OperatorWeightRemoved(
+                    one.vhost(),
+                    one.exchange(),
+                    one.weight().kind(),
+                    one.weight().destination());
+        } else if (change instanceof Change.AuthoredWeightSet one) {
+            return new Change.AuthoredWeightRemoved(
                     one.vhost(),
                     one.exchange(),
                     one.weight().kind(),

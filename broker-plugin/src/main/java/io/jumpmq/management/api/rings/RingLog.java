@@ -1,11 +1,11 @@
 package io.jumpmq.management.api.rings;
 
 import io.jumpmq.broker.BrokerListener;
+import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -48,7 +48,7 @@ public final class RingLog implements BrokerListener {
         if (!(ring.router() instanceof ConsistentHashRouter router)) {
             return;
         }
-        OperatorWeight set = vhost.operatorWeights().of(added.source(), added.kind(), added.destination());
+        AuthoredWeight set = vhost.authoredWeights().of(added.source(), added.kind(), added.destination());
         Rebinds.Rebind rebind = router.rebinds().latest();
         if (set != null && set.isUndoneAt(Integer.parseInt(added.key()))) {
             List<RingHistory.Entry> history = router.history();

@@ -1,8 +1,9 @@
 package io.jumpmq.management.api.rings;
 
+import io.jumpmq.broker.catalog.Author;
+import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -20,15 +21,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's weight on a ring that a later bind has replaced.
+ * A weight on a ring that an operator or a file had set, and that a later bind has replaced.
  *
  * @param weight the destination's weight now
  */
-public record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) {
+public record UndoneWeight(ExchangeRecord ring, AuthoredWeight set, int weight) {
 
     /** Those of one ring, sorted by destination. */
     static List<UndoneWeight> on(VirtualHost vhost, ExchangeRecord ring) {
-        List<OperatorWeight> all = vhost.operatorWeights().of(ring.name());
+        List<AuthoredWeight> all = vhost.authoredWeights().of(ring.name());
         if (all.isEmpty() || !(ring.router() instanceof ConsistentHashRouter router)) {
             return List.of();
         }
@@ -40,7 +41,7 @@ public record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) 
                 .toList();
     }
 
-    /** A row for the list of problems for each undone weight of a ring. Its age and author come from the ring's history. */
+    /** A row for the list of problems for each undone weight of a ring. Its age comes from the ring's history. */
     public static List<Map<String, @Nullable Object>> problems(VirtualHost vhost, ExchangeRecord ring, long nowMillis) {
         List<UndoneWeight> undone = on(vhost, ring);
         Map<List<Object>, RingHistory.Entry> latest = new HashMap<>();
@@ -66,47 +67,85 @@ public record UndoneWeight(ExchangeRecord ring, OperatorWeight set, int weight) 
                 DestinationKind.of(member.destination()), member.destination().name());
     }
 
-    private static List<Object> nameOf(OperatorWeight set) {
+    private static List<Object> nameOf(AuthoredWeight set) {
         return List.of(set.kind(), set.destination());
     }
 
     private Map<String, @Nullable Object> problem(RingHistory.@Nullable Entry change, long nowMillis) {
-        boolean isByFile = change != null && change.user().equals(Authors.STARTUP);
-        String cause = "A bind" + (isByFile ? " in load_definitions" : "") + " has changed its weight on the ring '"
-                + ring.name() + "' from " + set.weight() + ", which an operator had set, to " + weight + ".";
+        String binder = set.binder().isEmpty() && change != null ? change.user() : set.binder();
+        String cause = "A bind" + Authors.by(binder) + " has changed its weight on the ring '" + ring.name() + "' "
+                + change() + ".";
         return new Problem(Documents.kind(set.kind()), ring.vhost(), set.destination())
                 .is(ProblemKind.WEIGHT_UNDONE, change == null ? null : nowMillis - change.atMillis(), cause)
                 .with("exchange", ring.name())
-                .next(
-                        advice() + (isByFile ? ", or also put it into the file" : "") + ". To accept the weight "
-                                + weight + " instead, set that one.",
-                        command());
+                .next(advice(binder) + ". " + acceptance(), command(binder));
     }
 
     RingWarnings.Warning warning() {
         return new RingWarnings.Warning(
                 ProblemKind.WEIGHT_UNDONE.text(),
-                "a bind has changed the weight of " + destination() + " from " + set.weight()
-                        + ", which an operator had set, to " + weight + ". " + advice());
+                "a bind has changed the weight of " + destination() + " " + change() + ". " + advice(set.binder()));
     }
 
     /** The line for the log. */
-    String describe(String user) {
-        return ring + ": a bind" + Authors.by(user) + " has changed the weight of "
-                + destination() + " from " + set.weight() + ", which an operator had set, to " + weight
-                + ", so keys have moved. " + advice() + ": " + command();
+    String describe(String binder) {
+        return ring + ": a bind" + Authors.by(binder) + " has changed the weight of " + destination() + " " + change()
+                + ", so keys have moved. " + advice(binder) + ": " + command(binder);
     }
 
     private String destination() {
         return Documents.kind(set.kind()) + " '" + set.destination() + "'";
     }
 
-    private String advice() {
-        return "Set the weight again" + (set.kind() == DestinationKind.QUEUE ? "" : " on the ring's page")
-                + ", and pin it so that binds keep it";
+    private String change() {
+        return "from " + set.weight() + ", which " + author() + " had set, to " + weight;
     }
 
-    private NextCommand command() {
+    private String author() {
+        String name = set.author().name();
+        if (set.author().role() == Author.Role.FILE) {
+            return isSetAtStartup() ? "load_definitions" : "an import" + Authors.by(name);
+        }
+        return name.isEmpty() ? "an operator" : "user '" + name + "'";
+    }
+
+    private boolean isSetAtStartup() {
+        return set.author().name().equals(Authors.STARTUP);
+    }
+
+    /** Whether a start has brought back a removed queue. Such a queue may have no consumer, so its messages must move. */
+    private boolean isRevivedBy(String binder) {
+        return set.weight() == 0 && set.kind() == DestinationKind.QUEUE && binder.equals(Authors.STARTUP);
+    }
+
+    private String advice(String binder) {
+        if (isRevivedBy(binder)) {
+            return "Remove the queue and its binding from the file, and then retire the queue again";
+        }
+        String pin = "Set the weight again" + (set.kind() == DestinationKind.QUEUE ? "" : " on the ring's page")
+                + ", and pin it so that binds keep it";
+        if (binder.equals(Authors.STARTUP)) {
+            return pin
+                    + (set.weight() == 0
+                            ? ", or also remove the binding from the file"
+                            : ", or also put it into the file");
+        }
+        return set.weight() == 0 ? pin + ". A deletion ends the pin, so first stop the application that binds it" : pin;
+    }
+
+    private String acceptance() {
+        return "To accept the weight " + weight + " instead, "
+                + (isSetAtStartup()
+                        ? "put it into the file. The next import then ends this problem."
+                        : "set that one.");
+    }
+
+    private NextCommand command(String binder) {
+        if (isRevivedBy(binder)) {
+            return new NextCommand("ring drain", ring.vhost(), ring.name(), set.destination())
+                    .with("--move")
+                    .needing(Needs.RETIREMENT);
+        }
         return pinning(ring, set.kind() == DestinationKind.QUEUE ? Map.of(set.destination(), set.weight()) : Map.of());
     }
 
