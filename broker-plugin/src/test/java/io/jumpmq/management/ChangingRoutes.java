@@ -15,6 +15,7 @@ import io.jumpmq.management.node.Control;
 import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeSettings;
+import io.jumpmq.management.node.StartupBindings;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
@@ -62,6 +63,7 @@ final class ChangingRoutes {
                     new Connections(new ConnectionLimit(1, new SocketBudget(new ProcessDescriptors()), () -> 0)),
                     new Availability(),
                     new KeptObjects(),
+                    new StartupBindings(),
                     memory,
                     null,
                     new NodeSettings("", 1, "3.10.8"),

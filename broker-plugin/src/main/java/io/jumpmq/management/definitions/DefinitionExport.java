@@ -16,6 +16,7 @@ import io.jumpmq.management.api.exchanges.BindingResources;
 import io.jumpmq.management.api.parameters.GlobalParameterResources;
 import io.jumpmq.management.api.parameters.PolicyResources;
 import io.jumpmq.management.api.parameters.RuntimeParameters;
+import io.jumpmq.management.api.rings.AuthorDocuments;
 import io.jumpmq.management.api.rings.RingDocuments;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
@@ -143,7 +144,9 @@ final class DefinitionExport {
                             .filter(pin -> pin.kind() == DestinationKind.EXCHANGE
                                     || !isOmitted.test(vhost.requireQueue(pin.destination())))
                             .toList();
-                    ring(exchange, state, pins, isOmitted).ifPresent(rings::add);
+                    ring(exchange, state, pins, isOmitted)
+                            .map(ring -> AuthorDocuments.addTo(ring, vhost, exchange.name(), state))
+                            .ifPresent(rings::add);
                 }
             }
             Stream.concat(catalog.bindings(vhost).stream(), vhost.retirements().deferredBindings(vhost.name()).stream())

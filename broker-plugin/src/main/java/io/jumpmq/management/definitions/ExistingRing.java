@@ -6,9 +6,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
@@ -16,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** A ring before an import, with the weights that operators have set on it. It is empty if the import declares the ring. */
 final class ExistingRing {
@@ -24,25 +21,20 @@ final class ExistingRing {
     private final Map<ObjectName, Integer> weights;
     private final Map<ObjectName, OperatorWeight> operatorWeights;
     private final List<ObjectName> retiring;
-    private final Supplier<List<RingHistory.Entry>> history;
 
     private ExistingRing(
-            RingState<ObjectName> state,
-            Map<ObjectName, OperatorWeight> operatorWeights,
-            List<ObjectName> retiring,
-            Supplier<List<RingHistory.Entry>> history) {
+            RingState<ObjectName> state, Map<ObjectName, OperatorWeight> operatorWeights, List<ObjectName> retiring) {
         this.state = state;
         this.weights = state.weights();
         this.operatorWeights = operatorWeights;
         this.retiring = retiring;
-        this.history = history;
     }
 
     static ExistingRing of(Catalog catalog, ObjectName ring) {
         VirtualHost vhost = catalog.vhost(ring.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(ring.name());
         if (vhost == null || exchange == null || !exchange.hasRing()) {
-            return new ExistingRing(RingState.empty(HashAlgorithm.JUMP), Map.of(), List.of(), List::of);
+            return new ExistingRing(RingState.empty(HashAlgorithm.JUMP), Map.of(), List.of());
         }
         Map<ObjectName, OperatorWeight> set = new LinkedHashMap<>();
         vhost.operatorWeights()
@@ -54,8 +46,7 @@ final class ExistingRing {
                 set,
                 vhost.retirements().of(ring.name()).stream()
                         .map(one -> new ObjectName(ring.vhost(), DestinationKind.QUEUE, one.queue()))
-                        .toList(),
-                router::history);
+                        .toList());
     }
 
     RingState<ObjectName> state() {
@@ -92,28 +83,6 @@ final class ExistingRing {
         return weight(destination) > 0
                 && hasOperatorsWeight(destination)
                 && key.equals(Integer.toString(weight(destination)));
-    }
-
-    /**
-     * Whether a user has given a destination its present weight after an epoch, although the catalog has no operator's
-     * weight for it. It has none if that weight equals the key of the last bind.
-     */
-    boolean hasUnrecordedWeight(ObjectName destination, long afterEpoch) {
-        return !operatorWeights.containsKey(destination)
-                && history.get().stream()
-                        .takeWhile(entry -> entry.change().after().epoch() > afterEpoch)
-                        .filter(entry -> changesWeight(entry, destination))
-                        .findFirst()
-                        .filter(entry -> Authors.isUser(entry.user()))
-                        .isPresent();
-    }
-
-    private static boolean changesWeight(RingHistory.Entry entry, ObjectName destination) {
-        return entry.change().weights().entrySet().stream()
-                .filter(weight -> weight.getValue().changed())
-                .map(weight -> weight.getKey().destination())
-                .anyMatch(one -> DestinationKind.of(one) == destination.kind()
-                        && one.name().equals(destination.name()));
     }
 
     /** Describes the first pin that neither a file's buckets nor its bindings agree with. */

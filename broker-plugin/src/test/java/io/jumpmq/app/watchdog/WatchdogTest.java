@@ -30,6 +30,7 @@ import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.KeptObjects;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeSettings;
+import io.jumpmq.management.node.StartupBindings;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.session.ChannelInfo;
@@ -200,6 +201,7 @@ class WatchdogTest {
                 new Connections(new ConnectionLimit(1, new SocketBudget(actions), () -> 0)),
                 serving,
                 new KeptObjects(),
+                new StartupBindings(),
                 memory,
                 null,
                 new NodeSettings("", 1, "3.10.8"),

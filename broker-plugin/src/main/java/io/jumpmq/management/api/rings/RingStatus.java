@@ -75,7 +75,8 @@ final class RingStatus {
                 .withRouters()
                 .each(
                         "traffic of a ring",
-                        call -> Answer.of(RingTraffic.part(call.visibleVhost(), router.apply(call))));
+                        call -> Answer.of(StartupQueues.addedTo(
+                                RingTraffic.part(call.visibleVhost(), router.apply(call)), node, call)));
     }
 
     /** The ring's status document. Its destinations are in the order of {@link RingState#weights}. */
@@ -100,6 +101,7 @@ final class RingStatus {
             destinations.next().put(WorstProblem.FIELD, Json.plainOf(worst));
         }
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
+        map.put(StartupQueues.FIELD, StartupQueues.in(parts));
         map.put(
                 "warnings",
                 Stream.of(
