@@ -41,6 +41,7 @@ class InstalledLauncherTest {
     private Path home;
     private Path launcher;
     private Path jar;
+    private String javaOptions = "";
 
     @BeforeEach
     void install() throws IOException {
@@ -62,6 +63,7 @@ class InstalledLauncherTest {
         builder.environment().keySet().retainAll(List.of("PATH"));
         builder.environment().put("JAVA_HOME", folder.resolve("java").toString());
         builder.environment().put("HOME", folder.toString());
+        builder.environment().put("JUMPMQ_JAVA_OPTS", javaOptions);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
@@ -119,6 +121,16 @@ class InstalledLauncherTest {
         assertThat(run(0, launcher, "uniformity")).noneMatch(option -> option.startsWith(ARCHIVE));
         assertThat(run(0, launcher, "server")).anyMatch(option -> option.startsWith(ARCHIVE));
         assertThat(run(0, launcher, "uniformity")).anyMatch(option -> option.startsWith(ARCHIVE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-XX:AOTCache=a.aot", "-XX:AOTCacheOutput=a.aot", "-XX:AOTConfiguration=a.conf", "-XX:AOTMode=off"})
+    void anAotCacheReplacesTheClassArchive(String given) throws Exception {
+        assertThat(archive()).exists();
+        javaOptions = given;
+        assertThat(run(0, launcher, "server"))
+                .contains(given)
+                .noneMatch(option -> option.startsWith(ARCHIVE) || option.startsWith("-Xshare"));
     }
 
     @Test
