@@ -1,7 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.message.Message;
-import io.jumpmq.broker.message.SharedBody;
 import io.jumpmq.broker.queue.backlog.SharedBodies;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -53,10 +52,6 @@ public final class UnackedMessages {
     private final Set<Long> extended = new HashSet<>(0);
 
     private final SharedBodies sharedBodies;
-
-    public UnackedMessages() {
-        this(new SharedBodies(SharedBody.Use.DELIVERED, (bytes, forDeliveries) -> {}));
-    }
 
     public UnackedMessages(SharedBodies sharedBodies) {
         this.sharedBodies = sharedBodies;
