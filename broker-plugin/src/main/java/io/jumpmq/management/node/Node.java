@@ -52,42 +52,6 @@ public record Node(
     /** The global parameter that holds the cluster's name. */
     public static final String CLUSTER_NAME = "cluster_name";
 
-    /** A node that has not read {@code load_definitions} yet. */
-    public Node(
-            String name,
-            String version,
-            Cluster cluster,
-            SteadyClock clock,
-            Broker broker,
-            Connections connections,
-            Availability availability,
-            KeptObjects keptObjects,
-            MemoryBudget memory,
-            @Nullable Path dataDirectory,
-            NodeSettings settings,
-            MessageFormat format,
-            List<Plugin> plugins,
-            Supplier<List<Listener>> listeners,
-            Supplier<List<Certificates>> linkCertificates) {
-        this(
-                name,
-                version,
-                cluster,
-                clock,
-                broker,
-                connections,
-                availability,
-                keptObjects,
-                new StartupBindings(),
-                memory,
-                dataDirectory,
-                settings,
-                format,
-                plugins,
-                listeners,
-                linkCertificates);
-    }
-
     /** The command that sets the cluster's name. */
     public static Command nameCluster(String name) {
         return new Command.SetGlobalParameter(CLUSTER_NAME, Json.text(name));
