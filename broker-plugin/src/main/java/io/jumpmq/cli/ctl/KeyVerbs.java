@@ -336,7 +336,9 @@ final class KeyVerbs {
     }
 
     private static void confirmDrop(Console console) {
-        if (!console.interactive() || !console.confirms("No queue would receive the dead letter. Drop the message?")) {
+        if (!console.interactive()
+                || !console.confirms(
+                        "No queue would receive the dead letter. To keep a copy, first set a dead-letter exchange. Drop the message?")) {
             throw CtlException.usage("nothing was skipped, because no queue would receive the dead letter."
                     + " Set a dead-letter exchange, or use --yes to drop the message");
         }

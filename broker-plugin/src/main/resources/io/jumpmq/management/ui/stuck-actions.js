@@ -10,6 +10,8 @@ export const WAITING_ADVICE = "A consumer with one handler does not begin the me
 
 const MOST_PREVIEWED = 20;
 const SKIPPED_AT_ONCE = 100;
+
+const KEEP_A_COPY = "To keep a copy, cancel, and first give the queue a dead-letter exchange that leads to a queue.";
 const NOT_APPLICABLE = ["not_parked", "paused", "no_message"];
 const VERBS = {
     retry: { text: "Retry", past: "Retried", done: "The key’s delay has ended." },
@@ -113,7 +115,7 @@ export class KeyActions {
         const { results } = sent;
         await this.#sendSkips(rows, false, sent);
         const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
-        const told = h("p", null, "No queue would receive their dead letters, so they will be lost.");
+        const told = h("p", null, `No queue would receive their dead letters, so they will be lost. ${KEEP_A_COPY}`);
         if (left.length > 0 && (await confirm({ title: `Drop ${counted(left.length, "message")}?`, told, button: "Drop", kind: "danger" }))) {
             await this.#sendSkips(left, true, sent);
         }
@@ -163,7 +165,7 @@ export class KeyActions {
             if (error.error !== "no_dead_letter_target") {
                 throw error;
             }
-            const told = h("p", null, "No queue would receive its dead letter, so it will be lost.");
+            const told = h("p", null, `No queue would receive its dead letter, so it will be lost. ${KEEP_A_COPY}`);
             if (await confirm({ title: "Drop this message?", told, button: "Drop", kind: "danger" })) {
                 await send(true);
             }
