@@ -307,6 +307,21 @@ tests:
       - expr: *firing
         eval_time: 95m
         exp_samples: [{labels: '{alertname="JumpMqMemberFallsBehind"}', value: 1}]
+  - name: a large backlog is silent within the expected wait, and so is a row that is only information
+    interval: 1m
+    input_series:
+      - series: jumpmq_elastic_largest_backlog_messages{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 20000x100
+      - series: jumpmq_elastic_within_expected_wait{job="mq", instance="n1", vhost="/", queue="q"}
+        values: 1x60 0x40
+      - series: jumpmq_queue_problem{job="mq", instance="n1", vhost="/", queue="r", kind="hanging", severity="info"}
+        values: 1x100
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 55m
+      - expr: *firing
+        eval_time: 85m
+        exp_samples: [{labels: '{alertname="JumpMqMemberFallsBehind"}', value: 1}]
   - name: a rolling restart of members is silent, and a restart loop is not
     interval: 1m
     input_series:

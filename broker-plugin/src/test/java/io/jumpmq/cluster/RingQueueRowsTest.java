@@ -1,14 +1,21 @@
 package io.jumpmq.cluster;
 
+import static io.jumpmq.cluster.RingClient.RING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.api.status.ListedProblem;
+import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which rows a plain queue gets, by its place on a ring. {@link RingStatusStory} covers what its consumers do. */
 class RingQueueRowsTest extends SimulatedRing {
@@ -153,6 +160,73 @@ class RingQueueRowsTest extends SimulatedRing {
         review(60);
 
         assertThat(rows("a")).contains("hanging warning").doesNotContain("behind warning");
+    }
+
+    private List<String> boundRows(String name) {
+        return ListedProblem.ofBound(
+                        node.vhost(),
+                        node.vhost().exchange(RING),
+                        node.vhost().queue(name),
+                        leader(name),
+                        node.nowMillis())
+                .stream()
+                .map(row -> row.kind() + " " + row.severity())
+                .toList();
+    }
+
+    private void expect(long millis) {
+        Map<String, Object> definition = Map.of("expected-wait", millis);
+        command(new Command.SetPolicy("/", Policy.of("waits", "", Policy.Target.QUEUES, 0, definition, false)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, true, hanging critical",
+        "true, true, hanging critical",
+        "false, false, abandoned critical",
+        "true, false, abandoned critical"
+    })
+    void aPolicyEndsARowUntilItsTimeHasPassed(boolean isElastic, boolean hasConsumer, String row) throws IOException {
+        declare(0, Map.of("x-elastic", isElastic), Map.of());
+        if (hasConsumer) {
+            consume("a");
+        }
+        publish(10);
+        review(70);
+        assertThat(boundRows("a")).containsExactly(row);
+
+        expect(200_000);
+        for (int seconds = 70; seconds < 190; seconds += 4) {
+            review(4);
+            assertThat(boundRows("a")).isEmpty();
+        }
+
+        review(20);
+        assertThat(boundRows("a")).containsExactly(row);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"x-max-length, false", "x-message-ttl, false", "x-max-length, true"})
+    void aBoundedQueueBesideAServedOneNeedsNoConsumer(String bound, boolean isElastic) throws IOException {
+        declare(0, Map.of(), Map.of());
+        var operator = node.broker().operator();
+        command(new Command.DeclareExchange("/", "shard", "fanout", true, false, false, FieldTable.EMPTY, operator));
+        command(new Command.DeclareExchange(
+                "/", "events", "x-consistent-hash", true, false, false, FieldTable.EMPTY, operator));
+        command(new Command.Bind("/", "events", DestinationKind.EXCHANGE, "shard", "1", FieldTable.EMPTY, operator));
+        for (String name : List.of("work", "copy")) {
+            FieldTable arguments = FieldTable.of(Map.of(bound, 900_000, "x-elastic", isElastic));
+            command(new Command.DeclareQueue("/", name, true, false, false, arguments, operator));
+            command(new Command.Bind("/", "shard", DestinationKind.QUEUE, name, "", FieldTable.EMPTY, operator));
+        }
+        publisher.publish("shard", "k", "m", 0);
+        review(60);
+        assertThat(rows("copy")).as("no queue is served").containsExactly("no_consumers critical");
+
+        consume("work");
+        review(22);
+
+        assertThat(rows("copy")).isEmpty();
     }
 
     @Test

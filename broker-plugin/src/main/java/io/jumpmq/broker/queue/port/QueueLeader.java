@@ -76,17 +76,13 @@ public interface QueueLeader extends LeaderPort, LogListener {
     boolean keepsDeadLetters();
 
     /** How long the user allows a message to wait or to stay unacknowledged; 0 if that is unknown. Any thread may call it. */
-    default long expectedWaitMillis() {
-        return 0;
-    }
+    long expectedWaitMillis();
 
     /**
      * Whether its ready messages wait on purpose: they are within the expected wait, or the queue only keeps a bounded copy of what
      * another queue processes. Any thread may call it.
      */
-    default boolean waitsAsExpected() {
-        return false;
-    }
+    boolean waitsAsExpected();
 
     /** Null unless this is a plain queue on a ring, and something troubles it. Any thread may call it. */
     @Nullable RingQueueStatus ringStatus();
