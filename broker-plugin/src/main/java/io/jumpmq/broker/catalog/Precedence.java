@@ -33,9 +33,9 @@ public enum Precedence {
         };
     }
 
-    /** Of two numbers or rates, the stricter applies. Otherwise the operator's value does. */
+    /** Of two numbers or rates, the stricter applies. Otherwise, and with {@link #POLICY}, the operator's value does. */
     Object ofPolicies(Object users, Object operators) {
-        if (users instanceof Long a && operators instanceof Long b) {
+        if (this != POLICY && users instanceof Long a && operators instanceof Long b) {
             return stricter(a, b);
         }
         Rate a = this == LOWER ? Rate.parse(users.toString()) : null;

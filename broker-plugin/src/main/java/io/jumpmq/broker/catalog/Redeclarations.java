@@ -14,6 +14,9 @@ public final class Redeclarations {
     /** From this catalog version on, a redeclaration need not repeat the consumer timeout. */
     private static final int ANY_CONSUMER_TIMEOUT = 6;
 
+    /** From this version on, any invalid value of an option matches a stored one that is invalid too, since both are ignored. */
+    private static final int ANY_IGNORED_VALUE = 10;
+
     /** It follows RabbitMQ's text, which programs may look for. */
     private static final String ADVICE = "; 'jumpmq queues change' can change it";
 
@@ -87,7 +90,13 @@ public final class Redeclarations {
         }
         for (QueueSetting option : QueueSetting.with(Repeat.IF_GIVEN).toList()) {
             Object value = option.valueIn(asked);
+            // An earlier release may have stored an invalid value, such as a byte array, that equals no other.
+            boolean isIgnored = cluster.allKnow(ANY_IGNORED_VALUE)
+                    && value == null
+                    && had.has(option.argument())
+                    && option.valueIn(had) == null;
             if (cluster.allKnow(option.rule().version())
+                    && !isIgnored
                     && asked.has(option.argument())
                     && (value == null || !value.equals(option.valueIn(had)))) {
                 Inequivalence.require(asked, had, List.of(option.argument()), queue);
