@@ -11,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.Objects;
@@ -159,10 +160,18 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        loss = cause instanceof DecoderException && cause.getCause() instanceof SSLException tls
-                ? new LinkException(Refusal.TLS_FAILED, "TLS handshake failed: " + tls.getMessage())
-                : new LinkException(Refusal.OTHER, NettyLinks.reasonOf(cause));
+        loss = explain(cause);
         ctx.close();
+    }
+
+    private LinkException explain(Throwable failure) {
+        if (!(failure instanceof DecoderException && failure.getCause() instanceof SSLException tls)) {
+            return new LinkException(Refusal.OTHER, NettyLinks.reasonOf(failure));
+        } else if (caller == null && tls instanceof NotSslRecordException) {
+            // The peer has asked for TLS, and sends nothing else unencrypted but a goodbye if the answer is late.
+            return new LinkException(Refusal.OTHER, "the peer gave up before TLS began");
+        }
+        return new LinkException(Refusal.TLS_FAILED, "TLS handshake failed: " + tls.getMessage());
     }
 
     @Override

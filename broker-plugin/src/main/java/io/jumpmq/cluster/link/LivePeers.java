@@ -33,8 +33,10 @@ final class LivePeers {
         if (now.peer.process() != peer.process()) {
             throw new LinkException(
                     Refusal.CLONE,
-                    "another process is running as node " + now.peer + ", so '" + peer.name()
-                            + "' is refused: one of the two runs on a copy of the other's data directory. Stop the copy. If the machine has just lost power, the old link times out in a few seconds");
+                    "node " + now.peer + " is still linked from another process, so '" + peer.name()
+                            + "' is refused. If the node has just restarted, its old link times out in a few seconds."
+                            + " If the refusals continue, one of the two runs on a copy of the other's data directory:"
+                            + " stop the copy");
         }
         linked.accept(peer.node());
         return now.links == 1;

@@ -153,7 +153,10 @@ class HandshakeTest {
                 ONE.cluster(), new Incarnation(ONE.node(), 4), ONE.process() + 1, "copy", ONE.version());
         called.peers.enter(ONE);
         talk(with(copy), with(TWO), Service.CONSENSUS, TWO.node());
-        expectRefusal(Refusal.CLONE, "'copy' is refused: one of the two runs on a copy");
+        expectRefusal(
+                Refusal.CLONE,
+                "'copy' is refused. If the node has just restarted, its old link times out in a few seconds. If the"
+                        + " refusals continue, one of the two runs on a copy");
 
         called.peers.leave(ONE);
         Conversation next = new Conversation(2);

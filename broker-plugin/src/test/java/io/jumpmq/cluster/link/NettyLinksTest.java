@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.jumpmq.app.CapturedLog;
 import io.jumpmq.app.TestCertificate;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
@@ -11,8 +12,11 @@ import io.jumpmq.cluster.link.LinkedNodes.Node;
 import io.jumpmq.cluster.link.Links.Service;
 import io.jumpmq.transport.Tls;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -102,6 +106,31 @@ class NettyLinksTest {
                 other.self.node(), Service.QUEUES, 0, stranger.loops.loops().get(0), refused);
         refused.expect("closed: ");
         assertThat(refused.told).hasSize(1);
+    }
+
+    /** A connecting node gives up with an unencrypted goodbye if the accepting node is frozen for too long. */
+    @Test
+    void aGoodbyeBeforeTlsHasBegunIsNotLoggedAsATlsFailure(@TempDir Path directory) throws Exception {
+        TestCertificate authority = TestCertificate.authority(directory, "authority");
+        Node node = nodes.start(1, 0, null, tls(TestCertificate.of(directory, "node", 10), authority));
+        ByteBuf opening = Unpooled.buffer().writeInt(0).writeByte(FrameType.OPENING.code());
+        new Opening(Opening.VERSION, Opening.VERSION, Service.CONSENSUS, 0, true).write(opening);
+        ByteBuf goodbye = Unpooled.buffer().writeInt(0).writeByte(FrameType.GOODBYE.code());
+        Fields.writeText(goodbye.writeByte(Refusal.SILENCE.code()), "missed heartbeats");
+        try (CapturedLog log = new CapturedLog("jumpmq.cluster");
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+            send(socket, opening);
+            assertThat(socket.getInputStream().read()).as("the answer begins").isZero();
+            send(socket, goodbye);
+            socket.getInputStream().readAllBytes();
+            node.stop();
+            assertThat(log.lines()).noneMatch(line -> line.contains("TLS"));
+        }
+    }
+
+    private static void send(Socket socket, ByteBuf frame) throws IOException {
+        frame.setInt(0, frame.readableBytes() - Frames.LENGTH_BYTES);
+        socket.getOutputStream().write(ByteBufUtil.getBytes(frame));
     }
 
     private static SSLContext tls(TestCertificate own, TestCertificate authority) throws IOException {
