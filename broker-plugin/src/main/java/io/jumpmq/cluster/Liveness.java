@@ -16,8 +16,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the {@link FailureDetector}: sends heartbeats, and reports failed nodes to replication, the member list and the
  * readiness check. It runs on the catalog's loop.
+ *
+ * <p>A node sends its clients away if the cluster may be continuing without it. With one cut link, a third node tells it
+ * so. If it is <i>isolated</i>, it has no such witness, and concludes that because most voters have vanished. Nodes that
+ * have stopped do not count, since a client would gain nothing by turning to them.
  */
 final class Liveness {
+    private static final String ISOLATED = "this node's links to most of its cluster are down";
+
     private final NodeId self;
     private final ClusterCatalogLog log;
     private final Peers peers;
@@ -29,6 +35,9 @@ final class Liveness {
 
     /** If the cluster has declared this node down because of a broken link: the node at the link's other end. */
     private @Nullable NodeId cutOffFrom;
+
+    /** Whether this node is isolated, and every queue needs another node. */
+    private boolean hasNothingToServe;
 
     Liveness(NodeId self, ClusterCatalogLog log, Peers peers, FailureDetector detector) {
         this.self = self;
@@ -70,16 +79,18 @@ final class Liveness {
 
     Fitness fitness() {
         Engine engine = log.engine();
-        boolean isIsolated =
+        boolean lacksMajority =
                 engine != null && log.isWithoutLeader() && !Voting.isMajority(engine.voters(), this::isReachable);
-        return new Fitness(fault(), isIsolated || !followsLog());
+        return new Fitness(fault(), lacksMajority || !followsLog());
     }
 
     private String fault() {
         if (!log.alarm().isEmpty()) {
             return "catalog replication has stopped on this node: " + log.alarm();
+        } else if (cutOffFrom != null) {
+            return describeCut(cutOffFrom) + ", and the cluster continues without this node";
         }
-        return cutOffFrom == null ? "" : describeCut(cutOffFrom) + ", and the cluster continues without this node";
+        return hasNothingToServe ? ISOLATED + ", and it has no queue that it can serve alone" : "";
     }
 
     private String describeCut(NodeId otherEnd) {
@@ -110,15 +121,33 @@ final class Liveness {
         Set<NodeId> before = unresponsive;
         // Peers send heartbeats to a new member only once its first start is recorded.
         unresponsive = log.catalog().incarnation(self) == null ? Set.of() : detector.unresponsive();
+        boolean isIsolated = isIsolated();
+        hasNothingToServe = isIsolated && !hasOwnQueue();
         if (queues != null) {
             queues.noteRunning(nowMillis);
             if (!unresponsive.equals(before)) {
                 queues.replicas().setUnresponsive(unresponsive);
             }
             queues.setCutLink(detector.behindCut().map(this::describeCut).orElse(""));
+            queues.setIsolation(isIsolated ? ISOLATED : "");
         }
         NodeAvailability agreed = log.catalog().cluster().availability();
         cutOffFrom = detector.cutOffFrom(agreed).orElse(hasRejoined(agreed) ? null : cutOffFrom);
+    }
+
+    private boolean isIsolated() {
+        Engine engine = log.engine();
+        return engine != null && Voting.isMajority(engine.voters(), detector::hasVanished);
+    }
+
+    /**
+     * Whether this node serves a queue without other nodes. It then stays in service while it is isolated, because the
+     * others may have lost power, and because that queue's clients have nowhere else to go.
+     */
+    private boolean hasOwnQueue() {
+        return log.catalog().vhosts().stream()
+                .anyMatch(vhost ->
+                        vhost.queues().stream().anyMatch(queue -> !queue.port().needsOtherNodes()));
     }
 
     /**

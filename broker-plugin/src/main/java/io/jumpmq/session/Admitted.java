@@ -49,6 +49,11 @@ public abstract class Admitted implements Stage {
         return connection.isIn(this);
     }
 
+    /** See {@link PacedConnection#uses}. */
+    public final void uses(QueueRecord queue) {
+        connection.uses(queue.port());
+    }
+
     /** See {@link PacedConnection#onQueueUnreachable}. */
     public final boolean onQueueUnreachable() {
         return connection.onQueueUnreachable();

@@ -3,6 +3,7 @@ package io.jumpmq.session;
 import io.jumpmq.broker.flow.Signal;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -69,6 +70,12 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** The size of the smallest delivery that waits for output memory; {@link Integer#MAX_VALUE} if none waits. */
     private int refusedBytes = Integer.MAX_VALUE;
 
+    /** Whether the client has used a queue that this node cannot serve alone. */
+    private boolean needsOtherNodes;
+
+    /** Whether this node has been isolated ever since the client connected. */
+    private boolean beganInIsolation;
+
     private boolean isSentAway;
     private boolean hasYielded;
     private int uncheckedFrames;
@@ -82,6 +89,8 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         this.memoryWatch = context.broker().memory().connections().releases().watch(context.loop(), this::retryMemory);
         this.heartbeat = new Heartbeat(context.loop().nowMillis());
         this.connectedAtMillis = context.loop().wallMillis();
+        this.beganInIsolation =
+                !context.broker().queues().placement().isolation().isEmpty();
     }
 
     // Protocol-specific operations.
@@ -125,12 +134,33 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
      * @return whether the connection will close
      */
     final boolean onQueueUnreachable() {
-        String cut = context.broker().queues().placement().cutLink();
+        sendAwayIfCut(context.broker().queues().placement().cutLink());
+        return isSentAway;
+    }
+
+    /** Must be called with each queue that the client publishes to, consumes from or waits for. */
+    final void uses(QueuePort queue) {
+        needsOtherNodes = needsOtherNodes || queue.needsOtherNodes();
+    }
+
+    /**
+     * Sends the client away if this node is isolated from one of the client's queues, because the node cannot learn of a
+     * failover. A client that has connected during the isolation stays: it may have no other node, and would reconnect
+     * in a loop.
+     */
+    private void checkIsolation() {
+        String isolation = context.broker().queues().placement().isolation();
+        beganInIsolation &= !isolation.isEmpty();
+        if (needsOtherNodes && !beganInIsolation) {
+            sendAwayIfCut(isolation);
+        }
+    }
+
+    private void sendAwayIfCut(String cut) {
         if (!cut.isEmpty() && !isSentAway) {
             isSentAway = true;
             context.loop().submit(this::shutDown, "a queue is unreachable, and " + cut + "; connect to another node");
         }
-        return isSentAway;
     }
 
     // Input.
@@ -410,6 +440,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         if (state.isOver()) {
             return;
         }
+        checkIsolation();
         tellMemory();
         renewWaits(nowMillis);
         String stall = memory.checkProgress();

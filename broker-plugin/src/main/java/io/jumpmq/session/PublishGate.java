@@ -56,6 +56,7 @@ public final class PublishGate {
         boolean tryPublish();
     }
 
+    private final PacedConnection<?> connection;
     private final ConnectionContext context;
     private final ConnectionMemory memory;
     private final AckBarrier barrier;
@@ -107,6 +108,7 @@ public final class PublishGate {
      *     it is unblocked
      */
     PublishGate(PacedConnection<?> connection, AckBarrier barrier, Consumer<String> onBlocked) {
+        this.connection = connection;
         this.context = connection.context();
         this.memory = context.broker().memory().connections();
         this.barrier = barrier;
@@ -253,7 +255,14 @@ public final class PublishGate {
      * used up, this finds no queues, and leaves the routing to the {@link OrphanedPublishes}.
      */
     public QueuePort[] route(Publisher publisher, ExchangeRecord exchange, Message message) {
-        return ended != null && context.loop().isTurnFull() ? new QueuePort[0] : publisher.route(exchange, message);
+        if (ended != null && context.loop().isTurnFull()) {
+            return new QueuePort[0];
+        }
+        QueuePort[] queues = publisher.route(exchange, message);
+        for (QueuePort queue : queues) {
+            connection.uses(queue);
+        }
+        return queues;
     }
 
     /** Called when the first frame of a message arrives. Stops decoding if an alarm blocks every route. */

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests what real clients and health checks see while the links between nodes are cut. */
 @Tag("slow")
 class CutLinkClientsTest {
+    private static final String ISOLATED = "links to most of its cluster are down";
+
     private final List<JumpMq> nodes = new ArrayList<>();
     private final List<FaultProxy> proxies = new ArrayList<>();
     private final List<Connection> connections = new ArrayList<>();
@@ -166,17 +168,44 @@ class CutLinkClientsTest {
     }
 
     @Test
-    void anIsolatedNodeClosesOnlyConnectionsWithUnacknowledgedDeliveriesOfOrderedQueues() throws Exception {
+    void anIsolatedNodeClosesTheClientsOfReplicatedQueuesAndStillServesItsClassicQueue() throws Exception {
+        Channel local = channel(nodes.get(2));
+        local.queueDeclare("own", true, false, false, Map.of());
+        local.confirmSelect();
         Channel holder = holder(nodes.get(2), "x-elastic");
         Channel active = holder(nodes.get(2), "x-single-active-consumer");
         Channel publisher = channel(nodes.get(2));
         publisher.basicPublish("", "x-elastic", null, new byte[0]);
+        try (jakarta.jms.Connection jms = new JmsConnectionFactory(
+                        "amqp://127.0.0.1:" + nodes.get(2).port())
+                .createConnection("guest", "guest")) {
+            List<JMSException> failures = new CopyOnWriteArrayList<>();
+            jms.setExceptionListener(failures::add);
+            Session session = jms.createSession();
+            session.createConsumer(session.createQueue("/queues/x-single-active-consumer"));
 
+            cut(1, 3);
+            cut(2, 3);
+            expectClose(holder, "cluster"); // Its keys may be in doubt before its node counts as isolated.
+            expectClose(active, "cluster");
+            expectClose(publisher, ISOLATED);
+            await().until(() -> failures.toString().contains(ISOLATED));
+        }
+        local.basicPublish("", "own", null, new byte[0]);
+        local.waitForConfirmsOrDie();
+        assertThat(channel(nodes.get(2)).basicGet("own", true)).isNotNull();
+        assertThat(readiness(nodes.get(2))).isEqualTo(200);
+    }
+
+    @Test
+    void anIsolatedNodeWithoutAClassicQueueIsOutOfServiceUntilALinkHeals() throws Exception {
+        Channel idle = channel(nodes.get(2));
         cut(1, 3);
         cut(2, 3);
-        expectClose(holder, "keys");
-        expectClose(active, "keys");
-        assertThat(publisher.isOpen()).isTrue();
-        assertThat(readiness(nodes.get(2))).isEqualTo(200);
+        expectClose(idle, ISOLATED);
+        assertThat(readiness(nodes.get(2))).isEqualTo(503);
+
+        proxies.forEach(FaultProxy::mend);
+        await().until(() -> readiness(nodes.get(2)) == 200);
     }
 }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -138,10 +139,13 @@ class PartitionIT {
         return ledgers;
     }
 
-    private void check(List<Ledger> ledgers) throws Exception {
+    /** @param sentAway the publisher whose connection has been closed, if any */
+    private void check(List<Ledger> ledgers, @Nullable Ledger sentAway) throws Exception {
         history.check();
         for (Ledger ledger : ledgers) {
-            ledger.stop();
+            if (!ledger.equals(sentAway)) {
+                ledger.stop();
+            }
         }
         List<String> names =
                 IntStream.rangeClosed(1, queues).mapToObj(i -> "q" + i).toList();
@@ -172,6 +176,8 @@ class PartitionIT {
         NodeProcess.await(
                 "the others go on",
                 () -> others.get(0).get("cluster").path("quorum").asBoolean(false));
+        Ledger sentAway = ledgers.get(nodes.all().indexOf(alone));
+        sentAway.awaitDisconnect();
         while (millisSince(cut) < TimeUnit.SECONDS.toMillis(PARTITION_SECONDS)) {
             assertThat(refuse(alone)).isLessThan(AT_ONCE_MILLIS);
             bind(others.get(queues % 2));
@@ -186,7 +192,7 @@ class PartitionIT {
             assertThat(node.get(SPARE_BINDINGS).toString()).isEqualTo("[]");
             assertThat(node.status("GET", "queues/%2F/refused", null)).isEqualTo(404);
         }
-        check(ledgers);
+        check(ledgers, sentAway);
     }
 
     /** Simulates distant sites: a delay of 50 ms each way, and one packet in a hundred is retransmitted. */
@@ -201,7 +207,7 @@ class PartitionIT {
             TimeUnit.SECONDS.sleep(1);
         }
         expectAgreement(System.nanoTime());
-        check(ledgers);
+        check(ledgers, null);
     }
 
     @Test

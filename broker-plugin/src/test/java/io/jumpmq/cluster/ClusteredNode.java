@@ -186,6 +186,11 @@ final class ClusteredNode {
         running().drained = on;
     }
 
+    /** Whether the node regards itself as cut off from most of its cluster. */
+    boolean isIsolated() {
+        return !broker().broker().queues().placement().isolation().isEmpty();
+    }
+
     boolean isPaused() {
         return run != null && run.paused;
     }

@@ -162,8 +162,9 @@ class CutLinkTest extends ReplicationScenario {
     }
 
     @Test
-    void anIsolatedNodeKeepsServingButReportsThatItsDeliveriesMayBeReassigned() throws IOException {
+    void anIsolatedNodeWithAClassicQueueKeepsServingButReportsThatItsDeliveriesMayBeReassigned() throws IOException {
         start(3);
+        cluster.declare(node(2), "classic", Map.of());
         faults.isolate(node(2));
         expectServing(cluster.nodes(), 5_500);
         assertThat(cluster.nodes())

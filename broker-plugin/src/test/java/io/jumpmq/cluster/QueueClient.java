@@ -23,6 +23,9 @@ final class QueueClient implements SimulatedClient.Listener {
      */
     private static final String CUT_LINK = "a queue is unreachable, and this node's link";
 
+    /** Part of the reply text with which a node closes them when it is cut off from most of its cluster. */
+    private static final String ISOLATED = "links to most of its cluster are down";
+
     private static final int CHANNEL = 1;
     private static final FieldTable PROPERTIES =
             FieldTable.of(Map.of("capabilities", FieldTable.of(Map.of("consumer_cancel_notify", true))));
@@ -38,6 +41,9 @@ final class QueueClient implements SimulatedClient.Listener {
     final List<String> nacked = new ArrayList<>();
     final List<Delivery> deliveries = new ArrayList<>();
 
+    /** Whether its node was isolated from the cluster when it connected, and at each of its ticks since. */
+    boolean beganInIsolation;
+
     private final ReplicatedCluster cluster;
     private final ConfirmLedger.Account account;
     private final SimulatedClient peer;
@@ -52,6 +58,7 @@ final class QueueClient implements SimulatedClient.Listener {
         this.cluster = cluster;
         this.node = node;
         this.queue = queue;
+        this.beganInIsolation = node.isIsolated();
         this.account = cluster.ledger.openAccount();
         this.peer = new SimulatedClient(node.broker(), account.number(), loop, this, PROPERTIES);
         peer.send(CHANNEL, new Method.ChannelOpen());
@@ -191,6 +198,14 @@ final class QueueClient implements SimulatedClient.Listener {
         peer.hangUp();
     }
 
+    /** Lets the connection run its periodic checks while its node is isolated, and until it has seen the end of that. */
+    void tickIfIsolated() {
+        if (node.isIsolated() || beganInIsolation) {
+            beganInIsolation &= node.isIsolated();
+            peer.tick();
+        }
+    }
+
     /** Reads what the broker has sent. */
     void listen() {
 
@@ -230,6 +245,10 @@ final class QueueClient implements SimulatedClient.Listener {
             if (!isPurging) {
                 cluster.refused(this, method.toString());
             }
+            close();
+        } else if (method instanceof Method.ConnectionClose closed
+                && closed.replyText().contains(ISOLATED)) {
+            cluster.sentAway(this);
             close();
         } else if (method instanceof Method.ConnectionClose closed
                 && closed.replyText().contains(CUT_LINK)) {

@@ -53,6 +53,7 @@ final class ReplicaFaults {
     private final List<NodeId> wiped = new ArrayList<>();
     private long firstFaultMillis = NEVER;
     private long lastCrashMillis = NEVER;
+    private long lastSilenceMillis = NEVER;
     private long lastTroubleMillis = NEVER;
 
     ReplicaFaults(ReplicatedCluster cluster, EventCounts counts) {
@@ -91,6 +92,7 @@ final class ReplicaFaults {
             down += node.hasBegun() ? 0 : 1;
         }
         if (firstFaultMillis != NEVER) {
+            lastSilenceMillis = lasts ? cluster.nowMillis() : lastSilenceMillis;
             lastCrashMillis = down > 0 ? cluster.nowMillis() : lastCrashMillis;
             lastTroubleMillis = lasts || down > 1 ? cluster.nowMillis() : lastTroubleMillis;
         }
@@ -99,6 +101,11 @@ final class ReplicaFaults {
     /** Whether no fault has lasted recently, apart from a single node that is down. */
     boolean isCalm() {
         return lastTroubleMillis + AFTERMATH_MILLIS < cluster.nowMillis();
+    }
+
+    /** Whether a fault other than a crash has lasted recently, so that a running node may have sent no heartbeats. */
+    boolean maySilenceNodes() {
+        return lastSilenceMillis + AFTERMATH_MILLIS >= cluster.nowMillis();
     }
 
     boolean wasCalmSince(QueueHistory queue, long millis) {

@@ -57,6 +57,7 @@ final class ReplicatedCluster {
     private final Map<NodeId, Long> declaredDownMillis = new HashMap<>();
 
     private long checkedVersions;
+    private long nextConnectionTickMillis = Long.MAX_VALUE;
     private Runnable afterTick = () -> {};
 
     ReplicatedCluster(SplittableRandom random, ConfirmLedger ledger, EventCounts counts, Consumer<String> trace) {
@@ -268,6 +269,21 @@ final class ReplicatedCluster {
         }
     }
 
+    /**
+     * Checks that a node has closed a connection because of its isolation only after a cut or a pause, since crashes
+     * alone isolate no node, and that the client cannot be reconnecting in a loop.
+     */
+    void sentAway(QueueClient client) {
+        trace(client + " is sent away");
+        counts.add("clients of isolated nodes");
+        assertThat(faults.maySilenceNodes())
+                .as("%s is sent away after a cut or a pause", client)
+                .isTrue();
+        assertThat(client.beganInIsolation)
+                .as("%s is sent away, although it has connected to an isolated node", client)
+                .isFalse();
+    }
+
     /** Checks that no other consumer still holds the delivered message or its bucket, unless a fault explains it. */
     void delivered(QueueClient client, QueueClient.Delivery delivery) {
         counts.add(delivery.redelivered() ? "redeliveries" : "first deliveries");
@@ -313,7 +329,16 @@ final class ReplicatedCluster {
         afterTick = action;
     }
 
+    /** From now on, lets the connections of isolated nodes run their periodic checks, as a transport does each second. */
+    void checkIsolation() {
+        nextConnectionTickMillis = nowMillis();
+    }
+
     void tick(long millis) {
+        if (nowMillis() >= nextConnectionTickMillis) {
+            nextConnectionTickMillis = nowMillis() + 1_000;
+            clients.stream().filter(QueueClient::isOpen).forEach(QueueClient::tickIfIsolated);
+        }
         brokers.run(millis);
         if (!brokers.links().handlerFailures().isEmpty()) {
             throw new AssertionError(

@@ -91,6 +91,7 @@ final class ReplicationStory extends Story {
         cluster.start(pick(List.of(3, 3, 3, 3, 4, 5, 5)), this::chooseLimits);
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(pick(List.of(0, 0, 5, 30)), 0, 0));
         declareQueues();
+        cluster.checkIsolation();
         victim = pick(cluster.nodes());
         for (int i = 0; i < STEPS; i++) {
             step();

@@ -31,6 +31,7 @@ class ReplicationStoryTest {
             "frozen disks",
             "majorities that served",
             "cuts",
+            "clients of isolated nodes",
             "broken lanes",
             "stalled disks",
             "full disks",

@@ -88,6 +88,14 @@ public interface QueuePlacement {
         return "";
     }
 
+    /**
+     * Describes a partition that separates this node from most of its cluster, which may be continuing without it. Empty
+     * if there is none. Any thread may call it.
+     */
+    default String isolation() {
+        return "";
+    }
+
     /** Sends a direct reply-to message to the requester's node, if that node is reachable. Call it on {@code from}. */
     default void reply(Loop from, NodeId node, Message reply) {}
 

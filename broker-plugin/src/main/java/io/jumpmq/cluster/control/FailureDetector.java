@@ -171,6 +171,16 @@ public final class FailureDetector {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
+    /**
+     * Whether a node may be running behind a lasting cut, as far as this node can tell without a witness. That is so if
+     * its heartbeats have ended without a sign that it has stopped.
+     */
+    public boolean hasVanished(NodeId node) {
+        return peer(node)
+                .filter(peer -> peer.hasVanishedFor(LASTING_CUT_MILLIS))
+                .isPresent();
+    }
+
     /** A node that others seem to reach while this one does not. */
     public Optional<NodeId> behindCut() {
         return behindCut(SUSPECTED_CUT_MILLIS).findFirst();

@@ -4,7 +4,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 
 /**
- * The state of one other node, as its heartbeats show it. The node can count as failed in two ways:
+ * The state of one other node, as its heartbeats show it. The node can count as failed in three ways:
  *
  * <ul>
  * <li><i>Lost</i>: the incarnation that the catalog has recorded is silent, or its lane has closed. This leads to a
@@ -12,6 +12,8 @@ import io.jumpmq.broker.node.NodeId;
  * <li><i>Unresponsive</i>: heartbeats have timed out in either direction, whichever incarnation runs. Queue leaders on
  *     this node then stop counting on the peer. A closed lane is not enough, so that a lane that reopens at once stops
  *     no queue.
+ * <li><i>Vanished</i>: it is lost because its heartbeats ended while its lane was open, so it may still be running
+ *     behind a partition. A process that stops or is killed closes its lane first.
  * </ul>
  */
 final class Peer {
@@ -27,6 +29,9 @@ final class Peer {
     private boolean wasHeard;
     private boolean isLost;
     private long absentMillis;
+
+    /** Whether the lane has closed after the last heartbeat, and before a timeout could be the reason. */
+    private boolean hasHungUp;
 
     private boolean isUnresponsive;
     private long silentMillis;
@@ -55,6 +60,7 @@ final class Peer {
     void heard(Incarnation from, Heartbeat heartbeat) {
         last = heartbeat;
         silentMillis = 0;
+        hasHungUp = false;
         isUnresponsive &= hasLost(self);
         if (from.equals(recorded)) {
             wasHeard = true;
@@ -65,6 +71,7 @@ final class Peer {
 
     void disconnected() {
         isLost |= wasHeard;
+        hasHungUp |= silentMillis < TIMEOUT_MILLIS;
         connectedMillis = 0;
     }
 
@@ -90,6 +97,11 @@ final class Peer {
 
     boolean isUnresponsive() {
         return isUnresponsive;
+    }
+
+    /** Whether the peer has vanished, and its heartbeat timeout ended at least this long ago. */
+    boolean hasVanishedFor(long millis) {
+        return wasHeard && isLost && !hasHungUp && silentMillis >= TIMEOUT_MILLIS + millis;
     }
 
     /** The time since the last heartbeat from the peer's incarnation that the catalog has recorded. */

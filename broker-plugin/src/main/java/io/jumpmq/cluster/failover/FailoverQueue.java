@@ -274,6 +274,12 @@ public final class FailoverQueue implements QueuePort {
         return route.isHere();
     }
 
+    @Override
+    public boolean needsOtherNodes() {
+        LeaderLocation now = route;
+        return !now.isHere() || now.replicas().replicas().size() > 1;
+    }
+
     // Consuming.
 
     @Override

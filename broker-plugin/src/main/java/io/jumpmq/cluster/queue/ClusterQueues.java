@@ -70,6 +70,7 @@ public final class ClusterQueues implements QueuePlacement {
 
     private volatile @Nullable Parts parts;
     private volatile String cutLink = "";
+    private volatile String isolation = "";
 
     /**
      * The components that need the broker. They are created in {@link #attach}, because the broker is built after this
@@ -299,6 +300,15 @@ public final class ClusterQueues implements QueuePlacement {
     @Override
     public String cutLink() {
         return cutLink;
+    }
+
+    public void setIsolation(String description) {
+        isolation = description;
+    }
+
+    @Override
+    public String isolation() {
+        return isolation;
     }
 
     private LeaderNode peer(NodeId node) {

@@ -167,6 +167,7 @@ final class ChannelTopology {
             lastQueue = queue.name();
             queue.port().touch(channel.loop());
             Receiver<QueueStat> counted = stat -> answerDeclared(declare.nowait(), queue.name(), stat);
+            connection.uses(queue);
             queue.port().stat(channel.loop(), awaiting(queue, Method.QueueDeclare.ID, counted));
             return;
         }
@@ -238,6 +239,7 @@ final class ChannelTopology {
             return;
         }
         queue.port().touch(channel.loop());
+        connection.uses(queue);
         queue.port().stat(channel.loop(), stat -> {
             if (isFirst && stat instanceof QueueReply.Unreachable && channel.isOpen()) {
                 again.run();
@@ -315,6 +317,7 @@ final class ChannelTopology {
                 .vhost()
                 .requireQueue(name)
                 .requireAccess(connection.context().id());
+        connection.uses(queue);
         queue.port().purge(channel.loop(), connection.awaiting(channel.number(), reply -> {
             connection.during(Method.QueuePurge.ID);
             int count = reply.changedOrThrow(queue, "purged");

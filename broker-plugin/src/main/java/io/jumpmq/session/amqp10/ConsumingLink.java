@@ -155,6 +155,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
                 .requireQueue(name)
                 .requireAccess(session.connection().context().id());
         Subscription.requireUnreserved(link.getName());
+        session.connection().uses(record);
         this.queue = record.port();
         this.maxMessageSize = MaxMessageSize.of(link);
         ConsumerReceipts wantedReceipts = ConsumerProperties.receipts(link, record);

@@ -42,6 +42,11 @@ public interface QueuePort extends CreditSource {
     /** Whether the queue runs on this node, so that this node's resource alarms block its publishers. */
     boolean isHere();
 
+    /** Whether the queue has its leader or a replica on another node. Any thread may call it. */
+    default boolean needsOtherNodes() {
+        return false;
+    }
+
     /**
      * The resource alarm of another node that blocks publishers to this queue; empty if there is none. Any thread may
      * call it.

@@ -53,6 +53,9 @@ public final class ManagementNode {
     public interface Client {
         Principal user();
 
+        /** Notes that the client waits for an answer from a queue. */
+        void uses(QueueRecord queue);
+
         /** Replaces the connection's token, runs {@code accepted}, and checks the permissions of all links again. */
         void replaceToken(byte[] token, Runnable accepted);
     }
@@ -139,6 +142,7 @@ public final class ManagementNode {
     }
 
     private void describe(QueueRecord queue, int status, ManagementAnswer answer) {
+        client.uses(queue);
         queue.port().stat(context.loop(), awaiting(answer, reply -> {
             QueueStat stat = reply.orThrow(queue);
             answer.send(
@@ -254,6 +258,7 @@ public final class ManagementNode {
 
     private void purgeKnown(String name, ManagementAnswer answer) {
         QueueRecord queue = requireQueue(name).requireAccess(context.id());
+        client.uses(queue);
         queue.port().purge(context.loop(), awaiting(answer, reply -> {
             int purged = reply.changedOrThrow(queue, "purged");
             context.listener().removed(queue, "purged", purged);

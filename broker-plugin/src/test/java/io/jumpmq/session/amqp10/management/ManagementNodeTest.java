@@ -121,6 +121,9 @@ class ManagementNodeTest {
                 new Log());
         return new ManagementNode(context, node.vhost(), new ManagementNode.Client() {
             @Override
+            public void uses(QueueRecord queue) {}
+
+            @Override
             public Principal user() {
                 return Objects.requireNonNull(node.broker().catalog().user("guest"));
             }
