@@ -82,8 +82,8 @@ final class ChangingRoutes {
         }
     }
 
-    /** A stub: no route is called. */
-    private static final class NoControl implements Control {
+    /** A stub for tests that call no route which controls the node's process. */
+    static final class NoControl implements Control {
         @Override
         public Map<String, String> settings() {
             return Map.of();

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,9 @@ public final class Simulation {
             new PriorityQueue<>(Comparator.comparingLong(Due::dueMillis).thenComparingLong(Due::order));
     private long nowMillis;
     private long asked;
+
+    /** Runs the simulation for a {@linkplain #callBlocking blocking call}; null outside one, and while it runs. */
+    private @Nullable Runnable waiter;
 
     private Simulation(@Nullable SplittableRandom random, long nowMillis) {
         this.random = random;
@@ -87,6 +91,7 @@ public final class Simulation {
         public void execute(Runnable task) {
             if (!gone) {
                 tasks.add(new Task(asked++, task));
+                runForBlockingCall();
             }
         }
 
@@ -181,6 +186,29 @@ public final class Simulation {
                     failures.add(failure);
                 }
             };
+        }
+    }
+
+    /**
+     * Calls code that gives tasks to actors and blocks until they answer, such as a handler of the HTTP API. No other thread
+     * runs the actors, so {@code wait} does that right after each task is given, before the code can block.
+     */
+    public <T> T callBlocking(Supplier<T> call, Runnable wait) {
+        settle();
+        waiter = wait;
+        try {
+            return call.get();
+        } finally {
+            waiter = null;
+        }
+    }
+
+    private void runForBlockingCall() {
+        Runnable wait = waiter;
+        if (wait != null) {
+            waiter = null;
+            wait.run();
+            waiter = wait;
         }
     }
 

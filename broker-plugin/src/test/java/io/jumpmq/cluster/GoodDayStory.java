@@ -1,0 +1,246 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.amqp.Method;
+import io.jumpmq.cluster.ApplicationObjects.Queues;
+import io.jumpmq.cluster.ApplicationObjects.Statement;
+import io.jumpmq.cluster.OrdinaryApplication.Provisioning;
+import io.jumpmq.cluster.OrdinaryApplication.Topology;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.Story;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs {@linkplain OrdinaryApplication ordinary applications} for hours without a fault. Meanwhile their workers are
+ * deployed and scaled, and nodes restart. Three invariants hold:
+ *
+ * <ul>
+ * <li>No row fails {@code jumpmq problems}, once the application has stated how long its messages wait.
+ * <li>No key of a ring moves, and the broker refuses nothing.
+ * <li>An {@linkplain GoodDayOperator operator} who follows every row's advice to its end loses no confirmed message, also where
+ *     the application has stated nothing.
+ * </ul>
+ *
+ * <p>Odd seeds have one node, and even ones have three. Each pair of seeds takes the next rows of the table.
+ */
+final class GoodDayStory extends Story {
+    static final int ROWS_PER_SEED = 13;
+
+    private static final long DAY_MILLIS = Duration.ofHours(2).toMillis();
+
+    /** A cluster's day is shorter, because its heartbeats make each simulated second cost several times as much. */
+    private static final long CLUSTER_DAY_MILLIS = Duration.ofHours(1).toMillis();
+
+    private static final int LOOK_SECONDS = 10;
+    private static final int DOWN_SECONDS = 15;
+
+    /** What operators do on a good day. Each comes once before any is repeated. */
+    private enum Event {
+        DEPLOY_ONE_BY_ONE,
+        SCALE,
+        RESTART_NODE,
+        DEPLOY_ALL_AT_ONCE
+    }
+
+    private final long seed;
+    private final Dice dice = new Dice(random);
+    private final List<RunningApplication> applications = new ArrayList<>();
+
+    /** The definitions of the applications that have a file. */
+    private final Map<RunningApplication, JsonNode> files = new HashMap<>();
+
+    private GoodDayNodes nodes;
+    private GoodDayOperator operator;
+
+    GoodDayStory(long seed) {
+        super(seed);
+        this.seed = seed;
+    }
+
+    @Override
+    protected void run() throws IOException {
+        try (GoodDayNodes started = new GoodDayNodes(random.split(), seed % 2 == 0)) {
+            nodes = started;
+            operator = new GoodDayOperator(nodes, applications, dice, counts, this::note);
+            List<OrdinaryApplication> table = OrdinaryApplication.TABLE;
+            for (int i = 0; i < ROWS_PER_SEED; i++) {
+                install(table.get(Math.floorMod((seed - 1) / 2 * ROWS_PER_SEED + i, table.size())));
+            }
+            List<Event> events = new ArrayList<>();
+            while (nodes.nowMillis() < (nodes.size() == 1 ? DAY_MILLIS : CLUSTER_DAY_MILLIS)) {
+                watch(dice.between(2, 15) * 60, true);
+                if (events.isEmpty()) {
+                    events.addAll(List.of(Event.values()));
+                }
+                happen(events.remove(dice.below(events.size())));
+            }
+            endDay();
+            List<String> violations = applications.stream()
+                    .flatMap(application -> application.violations().stream())
+                    .toList();
+            assertThat(violations)
+                    .withFailMessage(() -> String.join("\n", violations))
+                    .isEmpty();
+        }
+    }
+
+    // The first day.
+
+    private void install(OrdinaryApplication row) {
+        Queues queues = dice.pick(Stream.of(Queues.values())
+                .filter(kind -> kind.isRing || !row.needsRing())
+                .toList());
+        // A dead-letter queue is on no ring, so its consumer timeout states nothing.
+        boolean timeoutCounts = queues.isPlainRing() && row.topology != Topology.DEAD_LETTER_QUEUE;
+        Statement statement = dice.pick(Stream.of(Statement.values())
+                .filter(how -> how != Statement.CONSUMER_TIMEOUT || timeoutCounts)
+                .toList());
+        ApplicationObjects objects = new ApplicationObjects("app" + applications.size() + ".", row, queues, statement);
+        RunningApplication application = new RunningApplication(row, objects, nodes, dice);
+        applications.add(application);
+        counts.add(row.name + (nodes.size() == 1 ? ", on one node" : ", on a cluster"));
+        counts.add(queues.name());
+        counts.add(statement.name());
+        note(objects.prefix + " is " + application);
+
+        runScript(application, application.declarations(), message -> {});
+        application.hasStated = statement == Statement.ARGUMENT || statement == Statement.CONSUMER_TIMEOUT;
+        if (statement == Statement.POLICY) {
+            operator.stateByPolicies(application);
+        }
+        application.begin();
+        if (row.provisioning != Provisioning.CLIENTS) {
+            files.put(application, export(objects.prefix));
+            provision(0, application);
+        }
+    }
+
+    /** Sends methods on a connection of its own, and passes on the messages that arrive in the next seconds. */
+    private void runScript(RunningApplication application, List<Method> methods, Consumer<String> reader) {
+        OrdinaryClient script = new OrdinaryClient(application, methods) {
+            private int seconds;
+
+            @Override
+            void work(long nowMillis) {
+                if (++seconds > 3) {
+                    close();
+                }
+            }
+
+            @Override
+            void received(Method method, SimulatedClient.@Nullable Content content) {
+                if (content != null) {
+                    reader.accept(content.body());
+                }
+            }
+        };
+        while (script.isOpen()) {
+            nodes.pass(1_000);
+            script.step(nodes.nowMillis());
+        }
+    }
+
+    private JsonNode export(String prefix) {
+        JsonNode all = operator.request("GET /api/definitions", "", Map.of());
+        ObjectNode file = JsonNodeFactory.instance.objectNode();
+        for (String section : List.of("exchanges", "queues", "bindings", "rings", "policies")) {
+            all.path(section)
+                    .valueStream()
+                    .filter(element -> element.toString().contains(prefix))
+                    .forEach(file.withArray(section)::add);
+        }
+        return file;
+    }
+
+    /** Applies an application's file on a node that has just started. */
+    private void provision(int node, RunningApplication application) {
+        JsonNode file = files.get(application);
+        nodes.call(node, api -> {
+            if (application.row.provisioning == Provisioning.IMPORT_AFTER_EACH_START) {
+                return api.answer("POST /api/definitions", "", file);
+            }
+            api.loadDefinitions(file, application.row.provisioning == Provisioning.FILE_UNLESS_UNCHANGED);
+            return file;
+        });
+    }
+
+    // The day.
+
+    private void runSecond() {
+        applications.forEach(RunningApplication::step);
+        nodes.pass(1_000);
+    }
+
+    private void watch(int seconds, boolean followsAdvice) {
+        for (int second = 1; second <= seconds; second++) {
+            runSecond();
+            if (second % LOOK_SECONDS == 0) {
+                operator.look(followsAdvice);
+                applications.forEach(RunningApplication::checkRing);
+            }
+        }
+    }
+
+    private void happen(Event event) throws IOException {
+        note(event.name());
+        counts.add(event.name());
+        switch (event) {
+            case DEPLOY_ONE_BY_ONE -> applications.forEach(RunningApplication::deployOneByOne);
+            case DEPLOY_ALL_AT_ONCE -> applications.forEach(RunningApplication::deployAllAtOnce);
+            case SCALE -> applications.forEach(RunningApplication::scale);
+            case RESTART_NODE -> restart(dice.below(nodes.size()));
+        }
+    }
+
+    /** The operator does not read the list meanwhile, because it rightly says that a node is down. */
+    private void restart(int node) throws IOException {
+        applications.forEach(application -> application.leave(nodes.node(node)));
+        nodes.stop(node);
+        for (int second = 0; second < DOWN_SECONDS; second++) {
+            runSecond();
+        }
+        nodes.start(node);
+        applications.stream().filter(files::containsKey).forEach(application -> provision(node, application));
+        applications.forEach(RunningApplication::resume);
+    }
+
+    /** Lets the workers finish, and a person read the dead letters. Whatever is missing then is lost. */
+    private void endDay() {
+        applications.forEach(RunningApplication::endDay);
+        for (int round = 0; round < 20 && !applications.stream().allMatch(RunningApplication::isDrained); round++) {
+            watch(180, false);
+            for (RunningApplication application : applications) {
+                if (application.row.batchSize > 1) {
+                    application.deployAllAtOnce(); // A worker stores its last batch when it stops.
+                }
+                readDeadLetters(application);
+            }
+        }
+        applications.forEach(RunningApplication::checkLedger);
+    }
+
+    private void readDeadLetters(RunningApplication application) {
+        String queue = application.objects.deadLetterQueue();
+        if (!application.isDrained() && nodes.node(0).vhost().queue(queue) != null) {
+            Method consume = new Method.BasicConsume(queue, "", false, true, false, false, FieldTable.EMPTY);
+            runScript(application, List.of(consume), application::readDeadLetter);
+        }
+    }
+
+    private void note(String step) {
+        trace(nodes.nowMillis() / 1_000 + " s: " + step);
+    }
+}

@@ -1,0 +1,49 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.cluster.ApplicationObjects.Queues;
+import io.jumpmq.cluster.ApplicationObjects.Statement;
+import io.jumpmq.simulation.EventCounts;
+import io.jumpmq.simulation.Seeds;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@link GoodDayStory}. */
+class GoodDayStoryTest {
+    /** Enough to draw each row of the table on one node and on a cluster. */
+    private static final int SEEDS = 2 * ((OrdinaryApplication.TABLE.size() - 1) / GoodDayStory.ROWS_PER_SEED + 1);
+
+    @Test
+    void anOrdinaryApplicationIsNeverAlarmedMovedOrHarmed() {
+        Seeds.from(1, 1).run(GoodDayStory::new, counts -> {});
+    }
+
+    @Test
+    @Tag("slow")
+    void thatHoldsForEveryRowOfTheTable() {
+        Seeds.from(3, SEEDS).run(GoodDayStory::new, GoodDayStoryTest::assertCoverage);
+    }
+
+    @Test
+    @Tag("sweep")
+    void thatHoldsForManySeeds() {
+        Seeds.from(101, 24).run(GoodDayStory::new, GoodDayStoryTest::assertCoverage);
+    }
+
+    private static void assertCoverage(EventCounts counts) {
+        Stream<String> rows = OrdinaryApplication.TABLE.stream()
+                .flatMap(row -> Stream.of(row.name + ", on one node", row.name + ", on a cluster"));
+        Stream<String> choices = Stream.concat(Stream.of(Queues.values()), Stream.of(Statement.values()))
+                .map(Enum::name);
+        Stream<String> steps = Stream.of("sets the key", "restarts a consumer", "keeps a copy", "skips a message")
+                .map(step -> "the operator " + step);
+        List<String> missing = Stream.of(rows, choices, steps)
+                .flatMap(events -> events)
+                .filter(event -> counts.of(event) == 0)
+                .toList();
+        assertThat(missing).as("what no seed has drawn, of %s", counts).isEmpty();
+    }
+}

@@ -1,0 +1,286 @@
+package io.jumpmq.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.cluster.OrdinaryApplication.Provisioning;
+import io.jumpmq.cluster.OrdinaryApplication.Topology;
+import io.jumpmq.simulation.SimulatedNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** An {@link OrdinaryApplication} during a {@link GoodDayStory}: its clients, what restarts them, and the ledger of its messages. */
+final class RunningApplication {
+    private static final int WORKERS = ApplicationObjects.SHARDS;
+    private static final int KEYS_PER_WORKER = 200;
+
+    /** The place of one worker. Its supervisor starts a new process some seconds after one has ended. */
+    private static final class Place {
+        final List<String> queues;
+
+        @Nullable OrdinaryWorker worker;
+
+        long startMillis;
+        boolean isWanted = true;
+        boolean awaitsDeployment;
+
+        Place(List<String> queues) {
+            this.queues = queues;
+        }
+    }
+
+    final OrdinaryApplication row;
+    final ApplicationObjects objects;
+
+    /** Whether its queues have been told how long messages wait. */
+    boolean hasStated;
+
+    private final GoodDayNodes nodes;
+    private final Dice dice;
+    private final List<Place> places = new ArrayList<>();
+    private final List<List<String>> keysByWorker = new ArrayList<>();
+    private @Nullable OrdinaryPublisher publisher;
+    private long digest;
+    private int rounds;
+    private long publishMillis;
+    private boolean isSuspended;
+    private boolean isEnding;
+
+    // The ledger.
+    private final Map<String, Long> confirmedMillis = new HashMap<>();
+    private final Set<String> done = new HashSet<>();
+
+    /** The first example of each kind of violation. */
+    private final Map<String, String> violations = new LinkedHashMap<>();
+
+    RunningApplication(OrdinaryApplication row, ApplicationObjects objects, GoodDayNodes nodes, Dice dice) {
+        this.row = row;
+        this.objects = objects;
+        this.nodes = nodes;
+        this.dice = dice;
+        List<String> queues = objects.workQueues();
+        for (int i = 0; i < WORKERS; i++) {
+            places.add(new Place(row.subscribesToAllQueues ? queues : List.of(queues.get(i % queues.size()))));
+        }
+    }
+
+    /** All its declarations, for its first day. */
+    List<Method> declarations() {
+        List<Method> all = declarationsFor(objects.workQueues());
+        if (row.topology == Topology.DEVICE_QUEUES) {
+            all.addAll(objects.ofDevices());
+        }
+        return all;
+    }
+
+    private List<Method> declarationsFor(List<String> queues) {
+        List<Method> methods = new ArrayList<>(objects.shared());
+        queues.forEach(queue -> methods.addAll(objects.ofWorker(queue)));
+        return methods;
+    }
+
+    private List<Method> declarationsOfClient(List<String> queues) {
+        return row.provisioning == Provisioning.CLIENTS ? declarationsFor(queues) : List.of();
+    }
+
+    /** Notes the ring as it is, and chooses keys that give each of its queues the same load. */
+    void begin() {
+        ConsistentHashRouter ring = objects.queues.isRing ? ringOn(nodes.node(0)) : null;
+        digest = ring == null ? 0 : Rings.digest(ring.state());
+        for (Place place : places) {
+            String queue = objects.workQueues()
+                    .get(places.indexOf(place) % objects.workQueues().size());
+            keysByWorker.add(IntStream.iterate(places.indexOf(place), number -> number + WORKERS)
+                    .mapToObj(number -> "k" + number)
+                    .filter(key -> ring == null
+                            || ring.destinationOf(ring.hash(key.getBytes(UTF_8)), 0)
+                                    .name()
+                                    .startsWith(queue))
+                    .limit(KEYS_PER_WORKER)
+                    .toList());
+        }
+    }
+
+    private ConsistentHashRouter ringOn(SimulatedNode node) {
+        return Rings.require(node.vhost(), objects.distributor());
+    }
+
+    // The clients.
+
+    SimulatedNode anyNode() {
+        return dice.pick(nodes.running());
+    }
+
+    int nextConnectionId() {
+        return nodes.nextConnectionId();
+    }
+
+    void step() {
+        if (isSuspended) {
+            return;
+        }
+        long nowMillis = nodes.nowMillis();
+        if (publisher == null || !publisher.isOpen()) {
+            publisher = new OrdinaryPublisher(this, declarationsOfClient(List.of()));
+        }
+        publisher.step(nowMillis);
+        places.forEach(place -> supervise(place, nowMillis));
+        if (places.stream().allMatch(place -> place.worker != null || !place.isWanted)) {
+            places.stream().filter(place -> place.awaitsDeployment).findFirst().ifPresent(this::stopWorker);
+        }
+    }
+
+    private void supervise(Place place, long nowMillis) {
+        boolean isDue = place.isWanted && (isEnding || nowMillis % row.cycleMillis >= row.cycleMillis - row.runMillis);
+        if (place.worker == null) {
+            if (isDue && nowMillis >= place.startMillis) {
+                place.worker = new OrdinaryWorker(this, declarationsOfClient(place.queues), place.queues);
+            }
+        } else if (!place.worker.isOpen()) {
+            place.worker = null;
+            place.awaitsDeployment = false;
+            place.startMillis = nowMillis + dice.between(2, 40) * 1_000L;
+        } else {
+            if (!isDue) {
+                place.worker.stop();
+            }
+            place.worker.step(nowMillis);
+        }
+    }
+
+    private void stopWorker(Place place) {
+        if (place.worker != null) {
+            place.worker.stop();
+        }
+    }
+
+    /** The keys of the messages that the publisher must send now. */
+    List<String> dueKeys(long nowMillis) {
+        List<String> keys = new ArrayList<>();
+        if (nowMillis >= publishMillis && !isEnding) {
+            publishMillis = nowMillis + row.intervalMillis;
+            for (int i = 0; i < row.burst; i++) {
+                int round = rounds++;
+                keysByWorker.forEach(own -> keys.add(own.get(round % KEYS_PER_WORKER)));
+            }
+        }
+        return keys;
+    }
+
+    Stream<OrdinaryWorker> workers() {
+        return places.stream().flatMap(place -> Stream.ofNullable(place.worker)).filter(OrdinaryClient::isOpen);
+    }
+
+    // What operators do.
+
+    void deployAllAtOnce() {
+        places.forEach(this::stopWorker);
+    }
+
+    void deployOneByOne() {
+        places.forEach(place -> place.awaitsDeployment = place.worker != null);
+    }
+
+    /** Adds a worker, or removes it again. A ring's plain queue keeps its one consumer, unless it has a single active one. */
+    void scale() {
+        if (places.size() > WORKERS) {
+            places.get(WORKERS).isWanted ^= true;
+        } else if (!objects.queues.isPlainRing() || row.subscribesToAllQueues) {
+            places.add(new Place(places.get(0).queues));
+        }
+    }
+
+    /** Ends the connections to a node that is about to stop. Unless its queues are elsewhere too, it waits for that node. */
+    void leave(SimulatedNode node) {
+        isSuspended = nodes.size() == 1 || !objects.isReplicated();
+        Stream.concat(workers(), Stream.ofNullable(publisher))
+                .filter(client -> isSuspended || client.node == node)
+                .forEach(OrdinaryClient::hangUp);
+    }
+
+    void resume() {
+        isSuspended = false;
+    }
+
+    /** Stops publishing, and lets the workers run whatever the time of day. */
+    void endDay() {
+        isEnding = true;
+    }
+
+    // The ledger and the checks.
+
+    void confirmed(String message) {
+        if (!done.contains(message)) {
+            confirmedMillis.put(message, nodes.nowMillis());
+        }
+    }
+
+    /** Notes that a worker has stored a message. */
+    void stored(String message) {
+        done.add(message);
+        Long sinceMillis = confirmedMillis.remove(message);
+        if (sinceMillis != null && isLeftAlone() && nodes.nowMillis() - sinceMillis > row.expectedWaitMillis) {
+            violated("the table understates the wait", message + " took " + (nodes.nowMillis() - sinceMillis) + " ms");
+        }
+    }
+
+    /** Whether it has stated its wait from the start, so that no advice has interrupted its workers. */
+    private boolean isLeftAlone() {
+        return hasStated && objects.statement != ApplicationObjects.Statement.WHEN_ADVISED;
+    }
+
+    boolean isDrained() {
+        return confirmedMillis.isEmpty();
+    }
+
+    /** Notes a message that a person has found in the dead-letter queue. */
+    void readDeadLetter(String message) {
+        done.add(message);
+        confirmedMillis.remove(message);
+    }
+
+    void checkRing() {
+        for (SimulatedNode node : objects.queues.isRing ? nodes.running() : List.<SimulatedNode>of()) {
+            if (node.vhost().exchange(objects.distributor()) == null) {
+                violated("keys have moved", "the ring is gone");
+            } else if (Rings.digest(ringOn(node).state()) != digest) {
+                violated("keys have moved", "the ring is now " + ringOn(node).state());
+            }
+        }
+    }
+
+    void checkLedger() {
+        if (done.isEmpty()) {
+            violated("the application has not run", "no message is done");
+        } else if (!confirmedMillis.isEmpty()) {
+            violated(
+                    "confirmed messages are lost",
+                    confirmedMillis.size() + " of " + (done.size() + confirmedMillis.size()));
+        }
+    }
+
+    void violated(String kind, String example) {
+        violations.putIfAbsent(kind, "after " + nodes.nowMillis() / 1_000 + " s: " + example);
+    }
+
+    List<String> violations() {
+        return violations.entrySet().stream()
+                .map(one -> this + ": " + one.getKey() + ", " + one.getValue())
+                .toList();
+    }
+
+    @Override
+    public String toString() {
+        return "'" + row.name + "' on " + objects.queues + ", stated: " + objects.statement;
+    }
+}
