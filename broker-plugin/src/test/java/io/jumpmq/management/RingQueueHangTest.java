@@ -58,7 +58,7 @@ class RingQueueHangTest {
                                 first -> first.has("connection"));
 
                 assertThat(row.path("severity").asText()).isEqualTo("critical");
-                assertThat(row.path("cause").asText()).contains("the key 'c7'", "(hung-worker)");
+                assertThat(row.path("cause").asText()).contains("the key 'c7'", "The client is 'hung-worker'");
                 assertThat(api.get("queues/%2F/q").json().path("problem").asText())
                         .isEqualTo("hanging");
                 channel.basicAck(2, true);

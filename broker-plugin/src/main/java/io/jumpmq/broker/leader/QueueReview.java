@@ -27,7 +27,7 @@ final class QueueReview {
                         if (reviewed.statistics().isReviewing()) {
                             return; // The previous review is still reading its slices.
                         }
-                        if (isOnRing) {
+                        if (isOnRing || hasMessages) {
                             reviewed.reviewOnRing(ring, loop.nowMillis());
                         }
                         if (hasConsumersToReview) {

@@ -125,7 +125,9 @@ final class PlainHangs implements HangDetector {
     boolean waitsAsExpected(long unusedSinceMillis, long nowMillis) {
         QueueSettings current = settings;
         RingQueueMeter measuring = meter;
-        long readyMillis = measuring == null ? firstReadySinceMillis : measuring.readySinceMillis();
+        // A ring's queue without a meter was empty at its last review.
+        long unmeasuredMillis = isOnRing ? QueueEntry.NEVER : firstReadySinceMillis;
+        long readyMillis = measuring == null ? unmeasuredMillis : measuring.readySinceMillis();
         long sinceMillis =
                 current.statedWaitMillis().isPresent() ? readyMillis : Math.min(readyMillis, unusedSinceMillis);
         return current.expectedWaitMillis() > 0 && nowMillis - sinceMillis < current.expectedWaitMillis();

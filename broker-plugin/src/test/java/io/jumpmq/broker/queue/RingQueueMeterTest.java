@@ -307,6 +307,20 @@ class RingQueueMeterTest {
     }
 
     @Test
+    void theFirstMessageAfterAnIdleTimeWaitsAsExpectedBeforeItsReview() {
+        q = new ScriptedQueue(Rules.plain().expectingWait(100_000));
+        q.publish("old");
+        after(1);
+        q.queue.purge();
+        after(0);
+        q.pass(200_000);
+        q.publish("new");
+
+        assertThat(q.queue.statistics().waitsAsExpected(ScriptedQueue.START, q.now))
+                .isTrue();
+    }
+
+    @Test
     void aReviewReadsManyDeliveriesInSlices() {
         q.consume("c", 0);
         q.publish(names("k", DeliveryScan.SLOTS_PER_SLICE + 1)); // The table then has four slices.

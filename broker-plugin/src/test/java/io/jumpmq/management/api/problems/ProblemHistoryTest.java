@@ -38,8 +38,8 @@ class ProblemHistoryTest {
     @ParameterizedTest
     @CsvSource({
         "ABANDONED, node_absent queues_down",
-        "STUCK_KEYS, node_absent queues_down outage",
-        "PAUSED, node_absent queues_down outage hanging"
+        "FREQUENT_FAILURES, node_absent queues_down outage",
+        "PAUSED, node_absent queues_down outage frequent_failures"
     })
     void whileRowsAreOmittedOnlyAProblemThatWouldBeListedHasEnded(ProblemKind lastListed, String endedKinds) {
         Map<String, Object> absent = new Problem("node", null, "n2")
@@ -48,7 +48,15 @@ class ProblemHistoryTest {
         Map<String, Object> down = new Problem("vhost", "/", "/")
                 .is(ProblemKind.QUEUES_DOWN, null, "")
                 .next("", "");
-        history.record(whole(List.of(absent, down, row("q", ProblemKind.OUTAGE, false), hang(true))), 10_000);
+        // A hang may have become information, and then be among the omitted rows.
+        history.record(
+                whole(List.of(
+                        absent,
+                        down,
+                        row("q", ProblemKind.OUTAGE, false),
+                        hang(true),
+                        row("q", ProblemKind.FREQUENT_FAILURES, false))),
+                10_000);
 
         history.record(new ProblemList(List.of(row("other", lastListed, false)), 1, List.of(), List.of()), 15_000);
 
