@@ -55,7 +55,7 @@ class ClusterProblemsTest {
             awaitRows(first, "node_absent n3", "no_consumers near");
             JsonNode row = first.get("problems").json().at("/problems/1");
             assertThat(row.path("cause").asText()).contains("other queues have consumers is unknown");
-            assertThat(row.path("advice").asText()).isEqualTo("Start its consumer.");
+            assertThat(row.path("advice").asText()).startsWith("Start its consumer. If such a wait is normal");
         } finally {
             nodes.forEach(JumpMq::close);
         }
