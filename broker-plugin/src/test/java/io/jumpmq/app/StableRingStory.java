@@ -389,6 +389,8 @@ final class StableRingStory extends Story {
             operator().put("policies/%2F/retire", policy).expect(201);
             await().until(() -> !agreedRing().weights().containsKey(VISITOR));
             operator().delete("policies/%2F/retire").expect(204);
+            String retirements = "rings/%2F/" + RING + "/retirements";
+            await().until(() -> operator().get(retirements).json().isEmpty());
         }
     }
 
