@@ -23,8 +23,8 @@ public interface Connection {
     boolean isSuspended();
 
     /**
-     * Whether the last {@link #onBytes} has left input only because the loop's turn was used up. A call of {@link
-     * ConnectionOutput#resume} is then pending, and the transport must offer that input again before it reports the end of the
+     * Whether the last {@link #onBytes} has left input only because the connection had used its turn or its credit. A call of {@link
+     * ConnectionOutput#resume} then follows, and the transport must offer that input again before it reports the end of the
      * socket.
      */
     default boolean hasYielded() {

@@ -229,7 +229,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     }
 
     private boolean hasYielded() {
-        return isDecodingDue && connection != null && connection.hasYielded();
+        return unread.size() > 0 && connection != null && connection.hasYielded();
     }
 
     private void continueDecoding() {

@@ -128,6 +128,7 @@ final class NodesStory extends Story {
                     queues.add(new ClusterQueues(self, loops, List.of(BasicFormat.INSTANCE), links.join(number, self)));
                     return queues.get(0);
                 }));
+        node.drawTurns();
         queues.get(0).serve(node.broker(), "n" + number);
         nodes[number] = node;
         if (node.vhost().queue(queue(0)) == null) {

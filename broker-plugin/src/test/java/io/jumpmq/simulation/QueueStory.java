@@ -471,6 +471,7 @@ final class QueueStory extends Story {
                         memoryBytes,
                         maxBodyBytes == LARGE_BODY_BYTES ? 512 << 10 : 16 << 20,
                         loops -> handsOver ? port : QueuePlacement.HERE));
+        node.drawTurns();
         clientLoop = node.loops().get(random.nextInt(node.loops().size()));
         client = new SimulatedClient(node, 1, clientLoop, this::received);
         account = ledger.openAccount();

@@ -36,6 +36,7 @@ public final class SimulatedNode {
     public static final String VHOST = "/";
 
     private static final int PACED_STEPS = 8;
+    private static final int MAX_DRAWN_MESSAGES = 4;
 
     private static final List<ServiceLoader.Provider<ExchangeType>> TYPES =
             ServiceLoader.load(ExchangeType.class, ExchangeType.class.getClassLoader()).stream()
@@ -132,6 +133,20 @@ public final class SimulatedNode {
         Simulation.Actor actor = simulation.actor();
         loopActors.add(actor);
         return new Loop(index, actor.asLoopThread(failures));
+    }
+
+    /**
+     * Lets the seed choose how much work fits into a turn. Mostly that is a few messages, so that decoding, commits and
+     * settlements run in slices all the time.
+     */
+    public void drawTurns() {
+        if (!simulation.oneIn(4)) {
+            setMessagesPerTurn(1 + simulation.pick(MAX_DRAWN_MESSAGES));
+        }
+    }
+
+    public void setMessagesPerTurn(int messages) {
+        loops.forEach(loop -> loop.setStepsPerTurn(messages * Loop.STEPS_PER_MESSAGE));
     }
 
     private void releaseEarlierIncarnations() {

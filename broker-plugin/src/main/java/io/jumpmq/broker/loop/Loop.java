@@ -35,7 +35,7 @@ public final class Loop {
     private static final int MAILBOX_CHUNK = 256;
 
     /** After this many {@linkplain #countWork steps}, work that can be split continues in another turn. */
-    public static final long STEPS_PER_TURN = 1_000_000;
+    private static final long STEPS_PER_TURN = 50_000;
 
     /** What a sent message counts in steps, for the work that it causes its receiver. */
     public static final long STEPS_PER_MESSAGE = 64;
@@ -79,6 +79,7 @@ public final class Loop {
     private long partsOfTurns;
 
     private long turnSteps;
+    private long stepsPerTurn = STEPS_PER_TURN;
 
     /** What the current turn works for. The watchdog reads it without synchronization, once the turn is stuck. */
     private @Nullable Supplier<String> subject;
@@ -175,7 +176,17 @@ public final class Loop {
 
     /** Whether this turn has done so much that work which can be split must continue in another turn. */
     public boolean isTurnFull() {
-        return turnSteps >= STEPS_PER_TURN;
+        return turnSteps >= stepsPerTurn;
+    }
+
+    /** The number of {@linkplain #countWork steps} that fill a turn. */
+    public long stepsPerTurn() {
+        return stepsPerTurn;
+    }
+
+    /** Shortens the turns, so that a simulation splits even a little work. Call it before the loop runs. */
+    public void setStepsPerTurn(long steps) {
+        stepsPerTurn = steps;
     }
 
     /** A monotonic time in nanoseconds, for measuring durations. Each call reads the clock. */

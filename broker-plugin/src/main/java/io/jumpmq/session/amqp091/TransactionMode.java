@@ -112,7 +112,7 @@ final class TransactionMode implements ChannelMode {
 
     /** Routes as many messages as fit into a turn. They must be sent in this turn, because a ring may move their keys afterwards. */
     private List<QueuePort[]> routeSlice(List<Publish> unsent) {
-        long lastStep = channel.loop().turnSteps() + Loop.STEPS_PER_TURN;
+        long lastStep = channel.loop().turnSteps() + channel.loop().stepsPerTurn();
         List<QueuePort[]> routes = new ArrayList<>();
         while (routes.size() < unsent.size() && channel.loop().turnSteps() < lastStep) {
             Publish one = unsent.get(routes.size());

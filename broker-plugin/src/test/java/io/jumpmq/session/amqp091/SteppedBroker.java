@@ -102,6 +102,25 @@ final class SteppedBroker {
         node.execute(loop(), task);
     }
 
+    /** The loop that has queues, but no connection. */
+    Loop otherLoop() {
+        return node.loops().get(0);
+    }
+
+    void setMessagesPerTurn(int messages) {
+        node.setMessagesPerTurn(messages);
+    }
+
+    /** Runs one task, and returns false if none is due. */
+    boolean step() {
+        return node.step();
+    }
+
+    /** Stops or continues one loop. */
+    void pause(Loop loop, boolean on) {
+        node.pause(loop, on);
+    }
+
     void forget(SteppedClient client) {
         clients.remove(client);
     }
