@@ -118,6 +118,19 @@ class TransientExchangeTest {
     }
 
     @Test
+    void anArgumentWithoutEffectDoesNotReplaceTheRing() throws Exception {
+        String digest = startWithRing(Map.of("owner", "billing"));
+        Channel channel = restart();
+
+        channel.exchangeDeclare("ring", RING, false, false, Map.of("x-ha-policy", "all", "owner", "shipping"));
+
+        assertThat(digest("ring")).isEqualTo(digest);
+        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
+        restart().exchangeDeclare("ring", RING, true);
+        assertThat(digest("ring")).isEqualTo(digest);
+    }
+
+    @Test
     void otherFlagsAndSettingsTakeEffectAndMoveNoKey() throws Exception {
         String digest = startWithRing(Map.of());
         Channel channel = restart();
