@@ -38,7 +38,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     private static final int MIN_SENDING_BYTES = 1 << 10;
 
     /** Decoding continues in another turn after this long, so that costly requests delay the loop's other work only briefly. */
-    private static final long SLICE_MILLIS = 10;
+    private static final long SLICE_MILLIS = 2;
 
     /** Reading the clock is not cheap, so it is read only before one in this many frames. A small message has three. */
     private static final int FRAMES_PER_CHECK = 16;
@@ -118,7 +118,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     public final void become(S next) {
         state = next;
-        if (isPaused) {
+        if (isPaused || hasYielded) {
             context.output().resume(); // Resume reading, to get the client's reply to the close.
         }
     }
@@ -174,7 +174,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         int offeredBytes = in.readableBytes();
         hasYielded = false;
         decode(in);
-        if (hasYielded) {
+        if (hasYielded && !awaitsCredit()) {
             context.output().resume();
         }
         int decodedBytes = offeredBytes - in.readableBytes();
@@ -184,13 +184,17 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         tellMemory();
     }
 
-    /** Whether the next frame may be decoded in this turn. */
+    /** Whether the next frame may be decoded now. It may not once the connection has used its turn or its credit. */
     protected final boolean mayDecode(ByteBuf in) {
         if (isSuspended()) {
             return false;
         }
-        hasYielded = in.isReadable() && (context.loop().isTurnFull() || isSliceOver());
+        hasYielded = in.isReadable() && (context.loop().isTurnFull() || isSliceOver() || awaitsCredit());
         return !hasYielded;
+    }
+
+    private boolean awaitsCredit() {
+        return state instanceof Admitted open && open.gate().stopsDecoding();
     }
 
     private boolean isSliceOver() {

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a connection may publish, in any protocol. Belongs to the connection's loop.
  *
  * <p>When a queue has no flow-control credit left for the connection, the socket is not read until the queue grants
- * more. During a resource alarm the socket is read for as long as possible, because the connection's acknowledgements
+ * more, and decoding stops after the next message. The grant may depend on an acknowledgement that is among the undecoded
+ * frames, so if it takes long, the connection decodes all that it has read.
+ *
+ * <p>During a resource alarm the socket is read for as long as possible, because the connection's acknowledgements
  * may end the alarm. The messages that arrive meanwhile are <i>parked</i>: held here, and published in order after the
  * alarm. If the connection ends first, they become {@link OrphanedPublishes}.
  */
@@ -37,6 +40,18 @@ public final class PublishGate {
 
     /** A connection shows the state {@code flow} for this long after it has waited for credit. */
     private static final long FLOW_MILLIS = 1_000;
+
+    /** Decoding waits for credit until the first tick after this time. */
+    private static final long MAX_CREDIT_STOP_MILLIS = 500;
+
+    /** How a lack of credit affects the input that has been read from the socket. */
+    private enum Decoding {
+        FREE,
+        /** The connection has published without credit, and decodes nothing until a grant. */
+        STOPPED,
+        /** The grant is late, so the connection decodes without credit. */
+        OVERDUE
+    }
 
     /** A complete message that waits for an alarm to end. */
     public interface Parked {
@@ -100,6 +115,8 @@ public final class PublishGate {
 
     private boolean isBlocked;
     private long creditWaitMillis;
+    private Decoding decoding = Decoding.FREE;
+    private long stoppedMillis;
 
     /**
      * Creates the gate of one connection.
@@ -177,9 +194,23 @@ public final class PublishGate {
      * as a target queue.
      */
     public void spend(Message message, CreditSource... receivers) {
+        if (!awaitsCredit()) {
+            decoding = Decoding.FREE;
+        } else if (decoding == Decoding.FREE) {
+            decoding = Decoding.STOPPED;
+            stoppedMillis = context.loop().nowMillis();
+        }
         for (CreditSource receiver : receivers) {
             credit.spend(receiver, message.footprint());
         }
+    }
+
+    /** Whether decoding must wait for credit. If so, a call of {@link ConnectionOutput#resume} follows. */
+    boolean stopsDecoding() {
+        if (decoding == Decoding.STOPPED && !awaitsCredit()) {
+            decoding = Decoding.FREE;
+        }
+        return decoding == Decoding.STOPPED;
     }
 
     /** See {@link CreditAccount#hold}. */
@@ -335,9 +366,13 @@ public final class PublishGate {
 
     /**
      * Retries the parked messages. Called every second, because a new binding can unblock a message although no alarm
-     * has changed.
+     * has changed. It also ends a long stop of the decoding.
      */
     void onTick() {
+        if (decoding == Decoding.STOPPED && context.loop().nowMillis() - stoppedMillis >= MAX_CREDIT_STOP_MILLIS) {
+            decoding = Decoding.OVERDUE;
+            context.output().resume();
+        }
         if (isMidMessage || !parked.isEmpty()) {
             retry();
         }

@@ -178,11 +178,55 @@ class FlowControlTest {
         assertThat(state(publisher)).isEqualTo(ConnectionInfo.State.BLOCKED);
     }
 
+    @Test
+    void aConnectionWithoutCreditDecodesOnlyOneMoreMessageUntilTheGrant() {
+        fallBehind();
+        publish(3);
+        assertThat(publisher.unreadBytes()).isBetween(2 * BODY_BYTES, 3 * BODY_BYTES);
+
+        for (int tag = PREFETCH; tag <= 200; tag += PREFETCH) {
+            acknowledge(tag);
+        }
+        assertThat(publisher.unreadBytes()).isZero();
+    }
+
+    @Test
+    void aWorkerWithoutCreditStillGetsItsAcknowledgementsThrough() {
+        publish(2);
+        consume();
+        tell(
+                consumer,
+                out -> FrameWriter.method(
+                        out,
+                        1,
+                        new Method.QueueDeclare("results", false, false, false, false, false, FieldTable.EMPTY)));
+        broker.pause(broker.otherLoop(), true); // The second queue runs there, and so grants nothing.
+        for (int i = 0; i < WINDOW && !consumer.isPaused(); i++) {
+            publish(consumer, "results", 1);
+        }
+
+        acknowledge(1);
+        assertThat(consumer.unreadBytes())
+                .as("an acknowledgement before the next message")
+                .isZero();
+
+        publish(consumer, "results", 3);
+        acknowledge(2);
+        assertThat(consumer.unreadBytes()).isPositive();
+        broker.advance(1_000);
+        assertThat(consumer.unreadBytes())
+                .as("an acknowledgement behind further messages")
+                .isZero();
+        assertThat(consumer.isPaused()).isTrue();
+    }
+
     private void fallBehind() {
         publish(200);
         consume();
         broker.advance(10);
-        publish(WINDOW);
+        for (int i = 0; i < WINDOW && !publisher.isPaused(); i++) {
+            publish(1);
+        }
         assertThat(publisher.isPaused()).isTrue();
     }
 
