@@ -35,6 +35,7 @@ import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.broker.queue.stored.Stamp;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -216,19 +217,12 @@ public final class MessageQueue {
      * outstanding are ignored.
      */
     public void settle(Settlement how, List<Delivery> settled, long nowMillis) {
-        switch (how) {
-            case ACK -> settled.forEach(delivery -> deliveries.acknowledge(delivery, nowMillis));
-            case REJECT -> {
-                if (settings().retriesRejects()) {
-                    deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
-                } else {
-                    deliveries.reject(settled, nowMillis);
-                }
-            }
-            case REQUEUE, RELEASE, NACK, RETURN, DEPARTURE, BUSY_DEPARTURE, SHARED_DEPARTURE, TIMEOUT ->
-                deliveries.requeue(settled, how, deliveryLimit(), nowMillis);
-            case DEFER -> settled.forEach(delivery -> deliveries.defer(delivery, nowMillis));
-        }
+        settling(how, settled, nowMillis).advance(Integer.MAX_VALUE, nowMillis);
+    }
+
+    /** As {@link #settle}, for a caller that applies the settlement in slices. */
+    public Settling settling(Settlement how, List<Delivery> settled, long nowMillis) {
+        return new Settling(deliveries, how, settled, settings(), deliveryLimit(), nowMillis, endMillis -> {});
     }
 
     private long deliveryLimit() {
@@ -321,12 +315,15 @@ public final class MessageQueue {
      * not this queue's are ignored.
      */
     public void remove(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
+        removing(leaving, unacknowledged, nowMillis).advance(Integer.MAX_VALUE, nowMillis);
+    }
+
+    /** As {@link #remove(List, List, long)}, but it leaves the requeue to the caller, who applies it in slices. */
+    public Settling removing(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         shovels.left(leaving);
-        boolean any = consumers.remove(leaving, true, nowMillis);
-        settle(Settlement.DEPARTURE, unacknowledged, nowMillis);
-        if (any) {
-            consumersLeft(nowMillis);
-        }
+        LongConsumer atEnd = consumers.remove(leaving, true, nowMillis) ? this::consumersLeft : endMillis -> {};
+        return new Settling(
+                deliveries, Settlement.DEPARTURE, unacknowledged, settings(), deliveryLimit(), nowMillis, atEnd);
     }
 
     /**

@@ -20,7 +20,6 @@ import io.jumpmq.broker.queue.stats.ConsumerCapacity;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.queue.stored.LogListener;
-import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +37,9 @@ public final class Deliveries implements Claimable {
     private final SkippedDeliveries skipped;
     private final QueueCounters counters;
     private final ConsumerCapacity capacity;
+
+    /** The number of requeues that have begun and not ended. Nothing is delivered meanwhile. */
+    private int requeues;
 
     public Deliveries(
             Backlog ready,
@@ -68,6 +70,9 @@ public final class Deliveries implements Claimable {
     // Delivering.
 
     public void deliverReady(long nowMillis) {
+        if (requeues > 0) {
+            return;
+        }
         consumers.prepareDeliveries();
         relays.deliver(this, nowMillis);
         feed.deliver(this, nowMillis);
@@ -300,20 +305,15 @@ public final class Deliveries implements Claimable {
         }
     }
 
-    /** Rejects deliveries. The messages are dead-lettered in the queue's order. */
-    public void reject(List<Delivery> deliveries, long nowMillis) {
-        for (Delivery delivery : deliveries.stream()
-                .sorted(Comparator.comparingLong(Delivery::position))
-                .toList()) {
-            QueueEntry entry = take(delivery);
-            if (entry != null) {
-                retries.rejected(entry, nowMillis);
-                if (!passesBack(entry, Settlement.REJECT)) {
-                    deadLetters.die(entry, DeathReason.REJECTED);
-                }
+    public void reject(Delivery delivery, long nowMillis) {
+        QueueEntry entry = take(delivery);
+        if (entry != null) {
+            retries.rejected(entry, nowMillis);
+            if (!passesBack(entry, Settlement.REJECT)) {
+                deadLetters.die(entry, DeathReason.REJECTED);
             }
-            deliverAfter(delivery, entry, nowMillis);
         }
+        deliverAfter(delivery, entry, nowMillis);
     }
 
     /** Dead-letters one of this queue's own messages that is ready or unsettled. Returns false if it is neither. */
@@ -338,16 +338,22 @@ public final class Deliveries implements Claimable {
         return entry != null;
     }
 
+    /** Stops deliveries until {@link #endRequeue}, so that no message overtakes one that is not back yet. */
+    public void beginRequeue() {
+        requeues++;
+    }
+
     /**
-     * Puts messages back in their places, and resumes deliveries only after all of them are back.
+     * Puts messages back in their places: those from index {@code from} up to, but not including, {@code to}.
      *
      * @param said the client's settlement. A reject counts as one with requeue, but a relayed message's own queue gets
      *     it unchanged, and applies its own settings
      */
-    public void requeue(List<Delivery> deliveries, Settlement said, long deliveryLimit, long nowMillis) {
+    public void requeue(
+            List<Delivery> deliveries, int from, int to, Settlement said, long deliveryLimit, long nowMillis) {
         Settlement how = said == Settlement.REJECT ? Settlement.REQUEUE : said;
-        int older = 0;
-        for (Delivery delivery : deliveries) {
+        for (int older = from; older < to; older++) {
+            Delivery delivery = deliveries.get(older);
             QueueEntry held = unacked.get(delivery.position(), delivery.attempt());
             if (held != null && (how == Settlement.NACK || how == Settlement.REQUEUE || how == Settlement.TIMEOUT)) {
                 feed.failed(held, nowMillis);
@@ -356,12 +362,16 @@ public final class Deliveries implements Claimable {
             QueueConsumer consumer = held == null ? null : held.consumer();
             boolean followsFinishedWork = consumer != null && followsFinishedWork(consumer, delivery);
             QueueEntry entry = take(delivery);
-            Requeue requeue = new Requeue(
-                    how, recipient, consumer, followsFinishedWork, older++, deliveries.size(), deliveryLimit);
+            Requeue requeue =
+                    new Requeue(how, recipient, consumer, followsFinishedWork, older, deliveries.size(), deliveryLimit);
             if (entry != null && !passesBack(entry, said) && !retries.restore(entry, requeue, nowMillis)) {
                 deadLetters.die(entry, DeathReason.DELIVERY_LIMIT);
             }
         }
+    }
+
+    public void endRequeue(long nowMillis) {
+        requeues--;
         feed.dropOverflow();
         deliverReady(nowMillis);
     }
