@@ -59,6 +59,7 @@ final class ClusteredNode {
     private TransferLimits limits = TransferLimits.DEFAULT;
     private long segmentBytes = SimulatedStore.SEGMENT;
     private Capacities capacities = Capacities.DEFAULT;
+    private boolean drawsTurns;
     private long takenKeyBytes;
     private Duration flushEvery = Duration.ZERO;
     private Consumer<Catalog> observer = catalog -> {};
@@ -148,6 +149,11 @@ final class ClusteredNode {
     void limits(TransferLimits newLimits, long newSegmentBytes) {
         limits = newLimits;
         segmentBytes = newSegmentBytes;
+    }
+
+    /** From the next start on, the seed chooses the length of the turns; see {@link SimulatedNode#drawTurns}. */
+    void drawTurns() {
+        drawsTurns = true;
     }
 
     /** Sets the internal limits of elastic queues from the next start on. */
@@ -265,6 +271,9 @@ final class ClusteredNode {
                                 return queues.get(0);
                             },
                             capacities));
+            if (drawsTurns) {
+                node.drawTurns();
+            }
             node.broker().memory().keys().add(takenKeyBytes);
             queues.get(0).serve(node.broker(), name());
             storage.cluster().attach(queues.get(0));

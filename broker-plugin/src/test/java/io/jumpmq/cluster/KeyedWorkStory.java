@@ -201,6 +201,7 @@ final class KeyedWorkStory extends Story {
     private void setUp(ClusteredNode node) {
         node.observe(retirementChanges::observe);
         node.capacities(plan.capacities());
+        node.drawTurns();
         if (plan.lacksKeyMemory()) {
             node.exhaustKeyMemory();
         }

@@ -125,6 +125,7 @@ final class ReplicationStory extends Story {
         int segmentBytes = powerOfTwo(13, 16);
         cluster.trace(node.name() + " has " + limits + " and segments of " + segmentBytes);
         node.limits(limits, segmentBytes);
+        node.drawTurns();
     }
 
     private int powerOfTwo(int lowest, int highest) {
