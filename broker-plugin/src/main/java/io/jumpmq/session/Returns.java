@@ -18,9 +18,12 @@ import java.util.Map;
 public final class Returns {
     private final Map<Settlement, Map<QueuePort, List<Delivery>>> all = new EnumMap<>(Settlement.class);
 
-    /** Sends an acknowledgement at once, and collects any other settlement. */
+    /**
+     * Sends an acknowledgement at once, and collects any other settlement. Once the turn is full, it collects acknowledgements
+     * too, so that their queue can apply them in slices.
+     */
     public void settle(Loop from, QueuePort queue, Settlement how, Delivery delivery) {
-        if (how == Settlement.ACK) {
+        if (how == Settlement.ACK && !from.isTurnFull()) {
             queue.settle(from, how, delivery);
         } else {
             add(queue, how, delivery);

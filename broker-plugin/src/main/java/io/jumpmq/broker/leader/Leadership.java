@@ -150,6 +150,7 @@ final class Leadership {
 
     /** Drops the messages and consumers of a queue that the catalog has deleted. */
     void deleted() {
+        mailbox.finishSettlements();
         retirement.withWatch(RetirementWatch::stop);
         long dropped = core.delete();
         if (queue.isDeleted()) {
@@ -173,6 +174,7 @@ final class Leadership {
      * delivered.
      */
     void stop(CompletableFuture<Long> answer) {
+        mailbox.finishSettlements();
         if (!isStarted || mailbox.isClosed()) {
             answer.complete(seen);
             return;

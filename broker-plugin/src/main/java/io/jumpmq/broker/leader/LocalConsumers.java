@@ -3,6 +3,7 @@ package io.jumpmq.broker.leader;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.Settling;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
@@ -26,14 +27,16 @@ import org.jspecify.annotations.Nullable;
 final class LocalConsumers {
     private final QueueRecord queue;
     private final Loop loop;
+    private final QueueMailbox mailbox;
     private final MessageQueue core;
     private final QueueDeletion deletion;
     private final Map<Long, LocalConsumer> byNumber = new ConcurrentHashMap<>();
     private final AtomicLong lastNumber = new AtomicLong();
 
-    LocalConsumers(QueueRecord queue, Loop loop, MessageQueue core, QueueDeletion deletion) {
-        this.queue = queue;
-        this.loop = loop;
+    LocalConsumers(LeaderContext leader, MessageQueue core, QueueDeletion deletion) {
+        this.queue = leader.queue();
+        this.loop = leader.loop();
+        this.mailbox = leader.mailbox();
         this.core = core;
         this.deletion = deletion;
     }
@@ -137,13 +140,14 @@ final class LocalConsumers {
                 .filter(Objects::nonNull)
                 .map(LocalConsumer::consumer)
                 .toList();
+        Settling requeue;
         if (exit == ConsumerExit.INTERRUPTED) {
             core.remove(known, List.of(), loop.nowMillis());
-            core.settle(Settlement.RELEASE, unsettled, loop.nowMillis());
+            requeue = core.settling(Settlement.RELEASE, unsettled, loop.nowMillis());
         } else {
-            core.remove(known, unsettled, loop.nowMillis());
+            requeue = core.removing(known, unsettled, loop.nowMillis());
         }
-        deletion.consumersLeft(exit, then);
+        mailbox.settle(requeue, () -> deletion.consumersLeft(exit, then), then);
     }
 
     /** Cancels all consumers because the queue gets another leader. */

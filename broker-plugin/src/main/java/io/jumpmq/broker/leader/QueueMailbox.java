@@ -5,14 +5,16 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.loop.Timers;
+import io.jumpmq.broker.queue.Settling;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Passes work to a local queue's loop. Work waits in order while the queue is on hold, and is refused once the leader
- * has resigned.
+ * Passes work to a local queue's loop. Work waits in order while the queue is on hold or applies a large settlement
+ * in slices. It is refused once the leader has resigned.
  */
 final class QueueMailbox {
     /** The reasons for which the queue's work can be on hold. */
@@ -25,6 +27,8 @@ final class QueueMailbox {
         DELETION
     }
 
+    private record Unfinished(Settling settling, Runnable then, Runnable ifClosed) {}
+
     private record Waiting(Runnable work, Runnable ifClosed, int bytes) {}
 
     private final Loop loop;
@@ -35,6 +39,7 @@ final class QueueMailbox {
     private final Receiver<Runnable> run = this::run;
     private final Set<Hold> holds = EnumSet.of(Hold.START);
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
+    private @Nullable Unfinished unfinished;
     private boolean isOpen;
     private boolean isClosed;
 
@@ -120,6 +125,61 @@ final class QueueMailbox {
         }
     }
 
+    /** As {@link #settle(Settling, Runnable, Runnable)}, if nobody waits for the end. */
+    void settle(Settling settling) {
+        settle(settling, () -> {}, () -> {});
+    }
+
+    /**
+     * Applies a settlement, in several turns if it is large. Later work waits for its end. The call must be the last step
+     * of a piece of work that this mailbox runs.
+     *
+     * @param then runs after the last slice
+     * @param ifClosed runs instead if the mailbox is closed before that
+     */
+    void settle(Settling settling, Runnable then, Runnable ifClosed) {
+        assert unfinished == null : "work has overtaken a settlement";
+        if (settling.advance(sliceSize(), loop.nowMillis())) {
+            then.run();
+        } else {
+            unfinished = new Unfinished(settling, then, ifClosed);
+            isOpen = false;
+            continueLater(unfinished);
+        }
+    }
+
+    private int sliceSize() {
+        return (int) Math.max(1, loop.stepsPerTurn() / Loop.STEPS_PER_MESSAGE);
+    }
+
+    private void continueLater(Unfinished work) {
+        Runnable slice = () -> {
+            if (work.equals(unfinished) && !advance(work, sliceSize())) {
+                worked();
+                continueLater(work);
+            }
+        };
+        loop.schedule(slice, 0); // The timers of a deleted queue are closed, but it still answers.
+    }
+
+    private boolean advance(Unfinished work, int count) {
+        loop.serve(queue);
+        if (!work.settling.advance(count, loop.nowMillis())) {
+            return false;
+        }
+        unfinished = null;
+        work.then.run();
+        openIfFree();
+        return true;
+    }
+
+    /** Completes an unfinished settlement and the work behind it in this turn, for an event that must not overtake them. */
+    void finishSettlements() {
+        while (unfinished != null) {
+            advance(unfinished, Integer.MAX_VALUE);
+        }
+    }
+
     /** Runs work after a delay, unless the queue has resigned or been deleted by then. */
     Timer schedule(Runnable work, long delayMillis) {
         return timers.schedule(() -> run(work), delayMillis);
@@ -140,7 +200,13 @@ final class QueueMailbox {
 
     /** Ends a hold, if it is in effect. Once no hold is left, the waiting work runs. */
     void release(Hold reason) {
-        if (holds.remove(reason) && holds.isEmpty() && !isClosed) {
+        if (holds.remove(reason)) {
+            openIfFree();
+        }
+    }
+
+    private void openIfFree() {
+        if (holds.isEmpty() && unfinished == null && !isClosed) {
             isOpen = true;
             worked();
             runWaiting();
@@ -152,6 +218,10 @@ final class QueueMailbox {
         isOpen = false;
         isClosed = true;
         closeTimers();
+        if (unfinished != null) {
+            unfinished.ifClosed.run();
+            unfinished = null;
+        }
         runWaiting();
     }
 

@@ -19,7 +19,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A queue keeps its order whatever clients do with their deliveries. All messages that one command requeues are ready
@@ -51,11 +52,13 @@ class ReturnOrderTest {
         HANG_UP_WITH_DELIVERIES_ON_THEIR_WAY
     }
 
-    @Test
-    void requeuedMessagesKeepTheirOrder() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1_000})
+    void requeuedMessagesKeepTheirOrder(int messagesPerTurn) {
         for (int queue = 0; queue < QUEUES; queue++) { // One queue is on the clients' loop, and one on another.
             String name = "q" + queue;
-            new RandomCommands<>(ReturnOrderTest::step, steps -> play(name, steps)).check(queue, RUNS, STEPS);
+            new RandomCommands<>(ReturnOrderTest::step, steps -> play(name, messagesPerTurn, steps))
+                    .check(queue, RUNS, STEPS);
         }
     }
 
@@ -65,8 +68,9 @@ class ReturnOrderTest {
         return new Step(kinds[Math.max(0, drawn - 5)], random.nextLong());
     }
 
-    private static void play(String queue, List<Step> steps) {
+    private static void play(String queue, int messagesPerTurn, List<Step> steps) {
         Play play = new Play(queue);
+        play.broker.setMessagesPerTurn(messagesPerTurn);
         for (Step step : steps) {
             play.take(step);
         }
