@@ -34,6 +34,7 @@ final class PolicyCodec {
         Map<String, Object> known = knownTo(FLAGGED_VERSION, policy);
         if (known.size() < policy.definition().size()) {
             writeOlder(out, policy, known, false);
+            out.writeBoolean(true); // Tells the last copy from the trailing fields of a later release.
         }
         StoredPolicy.CODEC.write(out, policy);
     }
@@ -54,14 +55,11 @@ final class PolicyCodec {
         }
     }
 
-    /** The copy after the flag {@code false} is the last that this release reads. */
     private static Policy read(ByteBuf in) {
         Policy copy = StoredPolicy.CODEC.read(in);
-        boolean goesOn = true;
-        while (goesOn && in.isReadable()) {
-            goesOn = in.readBoolean();
-            copy = in.isReadable() ? StoredPolicy.CODEC.read(in) : copy;
+        while (in.isReadable() && in.readBoolean()) {
+            copy = StoredPolicy.CODEC.read(in);
         }
-        return copy;
+        return in.isReadable() && in.readBoolean() ? StoredPolicy.CODEC.read(in) : copy;
     }
 }
