@@ -53,7 +53,6 @@ final class GossipEndpoint implements GossipOutput {
     private final Gossip gossip;
     private final EveryTopic entries;
     private final boolean isNode;
-    private final String version;
 
     /** The {@link OlderRouters} that are up, by gossip id. */
     private final Map<Long, OlderRouters.Running> olderRouters = new LinkedHashMap<>();
@@ -74,7 +73,6 @@ final class GossipEndpoint implements GossipOutput {
     GossipEndpoint(RouterWiring wiring, UUID cluster, @Nullable String region, EveryTopic.Handler handler) {
         loop = wiring.loop();
         isNode = region == null;
-        version = wiring.self().version();
         socket = new GossipSocket(loop, this::receive);
         Address address = new Address(wiring.self().host(), wiring.self().port());
         RouterIdentity identity = new RouterIdentity(
@@ -218,12 +216,12 @@ final class GossipEndpoint implements GossipOutput {
     }
 
     /**
-     * The release of a router that cannot read all catalog changes; null for any other. Always null if this process
-     * reports the same version, as development builds after a release do.
+     * The release of a router that cannot read all catalog changes; null for any other. A development build reports
+     * the version of the release before it, and so counts as that release.
      */
     @Nullable OlderRouters olderRelease(Member member) {
         RouterIdentity router = RouterIdentity.of(member);
-        return router == null || router.version().equals(version) ? null : OlderRouters.of(router.version());
+        return router == null ? null : OlderRouters.of(router.version());
     }
 
     /** The oldest of the {@link OlderRouters} that are up. Call it on the catalog's loop. */
