@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionException;
 /** Imports exchanges and their bindings. {@link RingImport} adds what is particular to rings. */
 final class ExchangeImport {
     private static final String KEY = "routing_key";
+    private static final String RABBITMQ_LOG = "amq.rabbitmq.log";
     private static final String MODULUS = "x-modulus-hash";
     private static final String MODULUS_ORDER =
             "most keys may get another queue than on RabbitMQ, because JumpMQ numbers the"
@@ -44,6 +45,12 @@ final class ExchangeImport {
 
     void add(ImportElement element, Fields fields) {
         ObjectName exchange = ObjectName.exchange(element.vhost(), element.objectName("name"));
+        if (exchange.name().equals(RABBITMQ_LOG)) {
+            // RabbitMQ declares and exports it unasked, so only a binding to it makes the import incomplete.
+            plan.skip(exchange);
+            element.warn("it is left out, because JumpMQ publishes its log to no exchange");
+            return;
+        }
         String type = fields.requiredText("type");
         String routingType =
                 type.equals("x-delayed-message") ? fields.object("arguments").text("x-delayed-type", type) : type;

@@ -156,6 +156,33 @@ class ExportImportTest {
         }
     }
 
+    /** The export of an unconfigured RabbitMQ 4.2.5 has this exchange. */
+    @Test
+    void theLogExchangeOfRabbitMqIsLeftOutAndOnlyItsBindingsAreSkipped() {
+        String file = """
+                {"rabbitmq_version": "4.2.5", "queues": [{"name": "q"}],
+                 "exchanges": [{"name": "%s", "type": "topic"}], "bindings": [%s]}
+                """;
+        String binding = """
+                {"source": "amq.rabbitmq.log", "destination": "q", "routing_key": "#"}""";
+        try (JumpMq broker = start()) {
+            Api api = Api.of(broker);
+
+            JsonNode unused = api.post("definitions/%2f", file.formatted("amq.rabbitmq.log", ""))
+                    .expect(200)
+                    .json();
+            JsonNode bound = api.post("definitions/%2f", file.formatted("amq.rabbitmq.log", binding))
+                    .expect(200)
+                    .json();
+
+            api.get("queues/%2f/q").expect(200);
+            assertThat(unused.path("skipped")).isEmpty();
+            assertThat(unused.path("warnings").findValuesAsText("name")).containsExactly("amq.rabbitmq.log");
+            assertThat(bound.path("skipped").findValuesAsText("section")).containsExactly("bindings");
+            api.post("definitions/%2f", file.formatted("amq.mine", "")).expect(400);
+        }
+    }
+
     @Test
     void aModulusExchangeOfRabbitMqGetsAWarningWhenItIsCreated() {
         String file = """
