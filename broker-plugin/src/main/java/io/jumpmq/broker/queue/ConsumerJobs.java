@@ -38,6 +38,9 @@ final class ConsumerJobs {
 
     private long allowedMillis;
 
+    /** Whether the user has stated a wait. A job that outlasts it is no countdown, even if its consumer has passed it. */
+    private boolean isWaitStated;
+
     // The counters at the last review.
     private long acknowledged;
     private long otherwiseEnded;
@@ -74,6 +77,7 @@ final class ConsumerJobs {
             }
         }
         jobs = next;
+        isWaitStated = settings.statedWaitMillis().orElse(0) > 0;
         allowedMillis =
                 Math.max(remembersLongJob(nowMillis) ? longJobMillis : HELD_MILLIS, settings.expectedWaitMillis());
         hung = jobs.values().stream()
@@ -172,7 +176,7 @@ final class ConsumerJobs {
                 job.sinceMillis,
                 job.consumerTag(),
                 job.isHeld(),
-                job.isPassed(nowMillis) && !standsStill,
+                job.isPassed(nowMillis) && !standsStill && !isWaitStated,
                 job.deliveries(),
                 again,
                 hung.size());

@@ -57,7 +57,7 @@ final class ElasticHangs implements HangDetector {
                 : new Hangs(
                         overdue.size(),
                         nowMillis - ageMillis(overdue.get(0), nowMillis),
-                        overdue.stream().allMatch(new KeyLookup(ready)::delaysNothing),
+                        expectedWaitMillis == 0 && overdue.stream().allMatch(new KeyLookup(ready)::delaysNothing),
                         firstToBlame(overdue, nowMillis));
     }
 

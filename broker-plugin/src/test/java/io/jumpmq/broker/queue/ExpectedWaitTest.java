@@ -61,6 +61,20 @@ class ExpectedWaitTest {
     }
 
     @Test
+    void aPassedMessageIsNotHarmlessAfterThatTime() {
+        test.handler = job -> job.ack(job.name.equals("t/hung") ? 600_000 : 100);
+        test.join(1, 5);
+        test.publish("t/hung");
+        test.pass(1_000);
+        test.publish("t/other");
+
+        test.pass(EXPECTED_MILLIS + 4_000);
+
+        assertThat(stuck().overdueKeys()).isEqualTo(1);
+        assertThat(stuck().areHarmless(EXPECTED_MILLIS, test.now)).isFalse();
+    }
+
+    @Test
     void aPassedMessageIsHarmlessUntilAnotherWaitsForIt() {
         test = new TimedWorkers(TimedWorkers.rules(Balance.AUTO, false));
         test.handler = job -> job.ack(job.name.equals("t/countdown#1") ? 600_000 : 100);

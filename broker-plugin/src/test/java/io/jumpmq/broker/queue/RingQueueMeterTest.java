@@ -273,6 +273,18 @@ class RingQueueMeterTest {
     }
 
     @Test
+    void aPassedMessageIsNotHarmlessBeyondAStatedWait() {
+        q = new ScriptedQueue(Rules.plain().expectingWait(100_000));
+        q.consume("c", 5);
+        q.publish("hung", "first");
+        after(1);
+        q.ack("first");
+
+        assertThat(hangAfter(100).isPassed()).isFalse();
+        assertThat(q.queue.keys().figures().areHarmless(100_000, q.now)).isFalse();
+    }
+
+    @Test
     void anotherConsumersWorkPassesNoHang() {
         q.consume("hung", 1);
         q.publish("a");

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stuckKeys the keys that are retrying, paused, redelivered or, in an elastic queue or on a ring, unacknowledged for too long
  * @param overdueKeys those of them that are unacknowledged for too long
- * @param areOverduePassed whether there are such keys, their consumers have gone on to later messages, and nothing waits for them
+ * @param areOverduePassed whether there are such keys, their consumers have gone on to later messages, nothing waits for them,
+ *     and the user has stated no wait that they exceed
  * @param hangsAgain the oldest overdue delivery whose message is redelivered and to blame for the hang; null if none is
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
  * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
