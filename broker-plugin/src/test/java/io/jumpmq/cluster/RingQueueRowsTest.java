@@ -206,6 +206,27 @@ class RingQueueRowsTest extends SimulatedRing {
     }
 
     @ParameterizedTest
+    @CsvSource({"false, true", "true, true", "false, false", "true, false"})
+    void aLostConsumerIsReportedAfterTheExpectedWaitAlthoughMessagesExpire(boolean isElastic, boolean hadConsumer)
+            throws IOException {
+        declare(0, Map.of("x-elastic", isElastic, "x-message-ttl", 30_000, "x-expected-wait", 60_000), Map.of());
+        if (hadConsumer) {
+            consume("a").close();
+        }
+        review(100); // The time without a backlog does not count.
+
+        for (int seconds = 0; seconds < 100; seconds += 10) {
+            publish(1);
+            review(10);
+            if (seconds < 50) {
+                assertThat(boundRows("a")).isEmpty();
+            }
+        }
+
+        assertThat(boundRows("a")).isEqualTo(hadConsumer ? List.of("abandoned critical") : List.of());
+    }
+
+    @ParameterizedTest
     @CsvSource({"x-max-length, false", "x-message-ttl, false", "x-max-length, true"})
     void aBoundedQueueBesideAServedOneNeedsNoConsumer(String bound, boolean isElastic) throws IOException {
         declare(0, Map.of(), Map.of());

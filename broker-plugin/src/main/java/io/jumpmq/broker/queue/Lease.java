@@ -13,6 +13,8 @@ final class Lease {
     private long endMillis = QueueEntry.NEVER;
     private boolean hasExpired;
     private volatile long unusedSinceMillis = QueueEntry.NEVER;
+    private boolean hasHadConsumer;
+    private volatile long missesConsumerSinceMillis = QueueEntry.NEVER;
 
     Lease(Consumers consumers) {
         this.consumers = consumers;
@@ -32,12 +34,30 @@ final class Lease {
         boolean isUnused = consumers.count() == 0 && !consumers.control().isPaused(DeliveryControl.Pause.OPERATOR);
         endMillis = isUnused ? QueueLimits.later(nowMillis, durationMillis) : QueueEntry.NEVER;
         unusedSinceMillis = isUnused ? Math.min(unusedSinceMillis, nowMillis) : QueueEntry.NEVER;
+        hasHadConsumer |= consumers.count() > 0;
+        missesConsumerSinceMillis = isUnused ? missesConsumerSinceMillis : QueueEntry.NEVER;
     }
 
     /** Restarts the lease for a {@code basic.get}. Unlike a declaration, that also restarts {@link #unusedSinceMillis}. */
     void fetched(long nowMillis) {
         unusedSinceMillis = QueueEntry.NEVER;
+        missesConsumerSinceMillis = QueueEntry.NEVER;
         renew(nowMillis);
+    }
+
+    /** Notes whether messages wait for a consumer. To be called every few seconds while they do, and once afterwards. */
+    void review(boolean hasBacklog, long nowMillis) {
+        missesConsumerSinceMillis = hasBacklog && hasHadConsumer && unusedSinceMillis != QueueEntry.NEVER
+                ? Math.min(missesConsumerSinceMillis, nowMillis)
+                : QueueEntry.NEVER;
+    }
+
+    /**
+     * Since when a queue that once had a consumer has been unused with a backlog. The ages of its messages do not tell that, because
+     * a TTL or a length limit keeps them young. Any thread may call it.
+     */
+    long missesConsumerSinceMillis() {
+        return missesConsumerSinceMillis;
     }
 
     /** Since when the queue has had no consumer, no {@code basic.get} and no pause. Any thread may call it. */

@@ -119,15 +119,20 @@ final class PlainHangs implements HangDetector {
     }
 
     /**
-     * Whether no ready message has exceeded the expected wait. Messages that expire or are dropped never grow old. So a consumer
-     * timeout, which presumes a consumer, also limits the time without one. Any thread may call it.
+     * Whether no ready message has exceeded the expected wait. Messages that expire or are dropped never grow old. So the wait
+     * also limits the time for which a ring's queue misses its consumer. A consumer timeout presumes a consumer, and so limits any
+     * time without one. Any thread may call it.
+     *
+     * @param missesConsumerSinceMillis see {@link Lease#missesConsumerSinceMillis}
      */
-    boolean waitsAsExpected(long unusedSinceMillis, long nowMillis) {
+    boolean waitsAsExpected(long unusedSinceMillis, long missesConsumerSinceMillis, long nowMillis) {
         QueueSettings current = settings;
         RingQueueMeter measuring = meter;
         // A ring's queue without a meter was empty at its last review.
         long unmeasuredMillis = isOnRing ? QueueEntry.NEVER : firstReadySinceMillis;
-        long readyMillis = measuring == null ? unmeasuredMillis : measuring.readySinceMillis();
+        long readyMillis = measuring == null
+                ? unmeasuredMillis
+                : Math.min(measuring.readySinceMillis(), missesConsumerSinceMillis);
         long sinceMillis =
                 current.statedWaitMillis().isPresent() ? readyMillis : Math.min(readyMillis, unusedSinceMillis);
         return current.expectedWaitMillis() > 0 && nowMillis - sinceMillis < current.expectedWaitMillis();

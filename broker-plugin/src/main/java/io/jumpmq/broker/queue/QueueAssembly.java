@@ -149,7 +149,7 @@ final class QueueAssembly {
                 counters,
                 capacity);
         QueueStatistics statistics = new QueueStatistics(
-                ready, unacked, consumers, deadLetters, forwarding, retries, hangs, storage, counters);
+                ready, unacked, consumers, deadLetters, forwarding, retries, hangs, lease, storage, counters);
         return new QueueParts(
                 output,
                 counters,

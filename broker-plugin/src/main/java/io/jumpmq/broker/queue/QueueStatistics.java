@@ -50,6 +50,7 @@ public final class QueueStatistics {
     private final Forwarding forwarding;
     private final Retries retries;
     private final HangDetector hangs;
+    private final Lease lease;
     private final QueueStorage storage;
     private final QueueCounters counters;
     private final int pagedOutBytes;
@@ -62,6 +63,7 @@ public final class QueueStatistics {
             Forwarding forwarding,
             Retries retries,
             HangDetector hangs,
+            Lease lease,
             QueueStorage storage,
             QueueCounters counters) {
         this.ready = ready;
@@ -72,6 +74,7 @@ public final class QueueStatistics {
         this.forwarding = forwarding;
         this.retries = retries;
         this.hangs = hangs;
+        this.lease = lease;
         this.storage = storage;
         this.counters = counters;
     }
@@ -183,8 +186,13 @@ public final class QueueStatistics {
      */
     public void reviewConsumers(long nowMillis) {
         if (ready instanceof BucketBacklog buckets) {
-            ElasticStatistics.review(buckets, unacked, nowMillis);
+            reviewLease(nowMillis);
+            ElasticStatistics.review(buckets, unacked, lease.missesConsumerSinceMillis(), nowMillis);
         }
+    }
+
+    private void reviewLease(long nowMillis) {
+        lease.review(ready.count() > ready.parkedCount(), nowMillis);
     }
 
     /** Whether {@link #reviewConsumers} has yet to report the end of a state. Any thread may call it. */
@@ -195,6 +203,7 @@ public final class QueueStatistics {
     /** @param ring null if the queue is on none */
     void reviewOnRing(QueueParts parts, @Nullable FeedingRing ring, long nowMillis) {
         if (hangs instanceof PlainHangs plain) {
+            reviewLease(nowMillis);
             plain.reviewOnRing(parts, ring, nowMillis);
         }
     }
@@ -217,7 +226,7 @@ public final class QueueStatistics {
      */
     public boolean waitsAsExpected(long unusedSinceMillis, long nowMillis) {
         return hangs instanceof PlainHangs plain
-                ? plain.waitsAsExpected(unusedSinceMillis, nowMillis)
+                ? plain.waitsAsExpected(unusedSinceMillis, lease.missesConsumerSinceMillis(), nowMillis)
                 : ElasticStatistics.waitsAsExpected((BucketBacklog) ready);
     }
 

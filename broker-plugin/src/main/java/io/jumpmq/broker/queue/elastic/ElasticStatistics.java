@@ -134,9 +134,15 @@ public final class ElasticStatistics {
         return survey == null ? null : survey.list(count, named, nowMillis);
     }
 
-    /** Updates the verdict, the warnings about consumers, and the tenants' figures. To be called every few seconds. */
-    public static void review(BucketBacklog backlog, UnackedMessages unacked, long nowMillis) {
+    /**
+     * Updates the verdict, the warnings about consumers, and the tenants' figures. To be called every few seconds.
+     *
+     * @param missesConsumerSinceMillis since when messages have waited for consumers that have left; {@link Long#MAX_VALUE} if none do
+     */
+    public static void review(
+            BucketBacklog backlog, UnackedMessages unacked, long missesConsumerSinceMillis, long nowMillis) {
         ElasticParts parts = backlog.parts();
+        parts.lag().missesConsumerSince(missesConsumerSinceMillis);
         parts.review().sample(unacked, parts.lag().waitsAsExpected(), nowMillis);
         parts.lag().review(unacked, nowMillis);
         refreshTenants(parts, nowMillis);

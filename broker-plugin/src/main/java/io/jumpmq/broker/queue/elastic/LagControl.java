@@ -82,6 +82,7 @@ public final class LagControl {
     private volatile boolean exceedsExpectedWait;
     private volatile long oldestMillis;
     private volatile long troubleSinceMillis;
+    private long missesConsumerSinceMillis = QueueEntry.NEVER;
 
     /** The moves that end the waits which the last round has found under a limit. */
     private Map<Integer, String> overtakenMoves = Map.of();
@@ -118,8 +119,13 @@ public final class LagControl {
         return expectedWaitMillis > 0 && !exceedsExpectedWait;
     }
 
+    void missesConsumerSince(long millis) {
+        missesConsumerSinceMillis = millis;
+    }
+
     private boolean exceedsExpectedWait(UnackedMessages unacked, long nowMillis) {
-        return lateMessages.hasWaited(expectedWaitMillis, unacked, nowMillis)
+        return (missesConsumerSinceMillis <= nowMillis - expectedWaitMillis && activeMembers() == 0)
+                || lateMessages.hasWaited(expectedWaitMillis, unacked, nowMillis)
                 || unacked.entries()
                         .anyMatch(entry ->
                                 entry.unsettledMillis(nowMillis) >= expectedWaitMillis && !unacked.isExtended(entry));
