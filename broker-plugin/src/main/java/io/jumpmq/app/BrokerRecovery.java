@@ -213,7 +213,7 @@ final class BrokerRecovery {
         try {
             BlockingCall.onLoop(broker.commands().loop(), () -> {
                 if (store != null) {
-                    broker.commands().recover(store.recoveredChanges(), store.highestQueue());
+                    broker.commands().recover(store.takeRecoveredChanges(), store.highestQueue());
                 }
                 boolean isToJoin = isToJoin(settings, broker.incarnation().node(), broker.catalog());
                 if (!isToJoin && broker.catalog().vhosts().isEmpty()) {

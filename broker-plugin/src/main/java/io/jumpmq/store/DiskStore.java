@@ -89,6 +89,10 @@ public final class DiskStore {
     private final DiskStalls stalls = new DiskStalls();
     private boolean awaitsRaftLog;
 
+    // Where each of the taken changes was recorded. They are kept until the store starts.
+    private List<String> takenFiles = List.of();
+    private long[] takenOffsets = {};
+
     DiskStore(
             DirectoryGuard guard,
             StoreDisks unmeasured,
@@ -193,12 +197,31 @@ public final class DiskStore {
     }
 
     /**
+     * Hands the {@link #recoveredChanges} over, to be read once. The store forgets them when their iteration begins,
+     * because a heap that just holds the catalog cannot hold its changes too.
+     */
+    public Iterable<Change> takeRecoveredChanges() {
+        return () -> {
+            List<CatalogRecovery.Recorded> recorded = found.catalog().changes();
+            List<Change> changes = recoveredChanges();
+            takenFiles = recorded.stream().map(CatalogRecovery.Recorded::file).toList();
+            takenOffsets = recorded.stream()
+                    .mapToLong(CatalogRecovery.Recorded::offset)
+                    .toArray();
+            if (!recorded.isEmpty()) {
+                recorded.clear();
+            }
+            return changes.iterator();
+        };
+    }
+
+    /**
      * Returns the error to report for a recovered change that the catalog cannot apply, given its index in {@link
-     * #recoveredChanges}.
+     * #takeRecoveredChanges}.
      */
     public DamagedException refused(int index, String why) {
-        CatalogRecovery.Recorded change = found.catalog().changes().get(index);
-        return new DamagedException("catalog/" + change.file(), change.offset(), "cannot replay this change: " + why);
+        return new DamagedException(
+                "catalog/" + takenFiles.get(index), takenOffsets[index], "cannot replay this change: " + why);
     }
 
     /** The node's incarnation that begins with {@link #start}. */
@@ -264,6 +287,8 @@ public final class DiskStore {
 
     /** Does everything that {@link #start} does, except starting the threads. */
     void begin(List<Change> catalog, boolean isMember) throws IOException {
+        takenFiles = List.of();
+        takenOffsets = new long[0];
         awaitsRaftLog = isMember || !found.consensus().isNew();
         long step = context.journal().step();
         // One more step covers the small files, and the file system's rounding to blocks.

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.Map;
 
 /**
@@ -76,8 +77,8 @@ final class WatchedDisk extends ForwardingDisk {
     }
 
     @Override
-    public synchronized void replace(String name, ByteBuffer content) throws IOException {
-        super.replace(name, content);
+    public synchronized void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException {
+        super.replace(name, size, parts);
         if (!SegmentSummary.isSummary(name)) {
             keys.put(name, FileKey.of(directory.resolve(name)));
         }

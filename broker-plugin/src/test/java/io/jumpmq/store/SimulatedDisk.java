@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -384,12 +385,14 @@ public final class SimulatedDisk implements Disk {
     }
 
     @Override
-    public synchronized void replace(String name, ByteBuffer from) throws IOException {
+    public synchronized void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException {
         change();
         boolean late = begin(Call.REPLACE);
-        take(from.remaining() - length(name));
+        take(size - length(name));
+        ByteBuffer content = ByteBuffer.allocate((int) size);
+        parts.forEachRemaining(content::put);
         SparseBytes bytes = new SparseBytes();
-        bytes.write(from, 0);
+        bytes.write(content.flip(), 0);
         put(name, bytes, late);
     }
 

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -348,9 +349,14 @@ public final class Catalog {
 
     /** As {@link #applyAll(List)}, with an action that runs before each change, and during long ones. */
     public void applyAll(List<Change> changes, Runnable beforeEach) {
+        applyAll(changes, beforeEach, index -> {});
+    }
+
+    /** The same, and passes the index of each change to {@code applied}. That element of the list is not read again. */
+    public void applyAll(List<Change> changes, Runnable beforeEach, IntConsumer applied) {
         isChanging = true;
         try {
-            applyEach(changes, beforeEach);
+            applyEach(changes, beforeEach, applied);
         } finally {
             isChanging = false;
         }
@@ -371,7 +377,7 @@ public final class Catalog {
         return isChanging;
     }
 
-    private void applyEach(List<Change> changes, Runnable beforeEach) {
+    private void applyEach(List<Change> changes, Runnable beforeEach, IntConsumer applied) {
         ChangeApplier applier = new ChangeApplier(this, types, observer, new FinalPlacements(changes), beforeEach);
         int index = 0;
         for (Change change : changes) {
@@ -387,7 +393,7 @@ public final class Catalog {
                 throw new InapplicableException(change, index, e);
             }
             observer.applied(change);
-            index++;
+            applied.accept(index++);
         }
     }
 

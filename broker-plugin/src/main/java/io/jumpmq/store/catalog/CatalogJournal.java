@@ -38,6 +38,12 @@ public final class CatalogJournal {
      */
     private static final long LONG_BYTES = 4 << 20;
 
+    /**
+     * A journal above {@link #LONG_BYTES} is also replaced if it has more changes than this. A start holds them in memory
+     * beside the catalog, at about 250 bytes each, so they may take a thirtieth of the heap.
+     */
+    private static final long MANY_CHANGES = Runtime.getRuntime().maxMemory() / 30 / 250;
+
     private static final int FLUSHED_SIZE = Records.size(2);
 
     /** A decision larger than this is split into several records. */
@@ -69,6 +75,7 @@ public final class CatalogJournal {
 
     private volatile long flushedEnd;
     private long toldFlushed;
+    private long changeCount;
 
     /** Creates a journal whose first {@link #snapshot} begins the generation after the given one. */
     @SuppressWarnings("NullAway.Init") // The first snapshot opens the file.
@@ -146,6 +153,7 @@ public final class CatalogJournal {
             return false;
         }
         write(records);
+        changeCount += changes.size();
         assert always || left() >= 0 : "changes that add objects took " + -left() + " bytes of the space for deletions";
         allocated = Math.max(allocated, end);
         return true;
@@ -282,7 +290,7 @@ public final class CatalogJournal {
 
     /** Whether the journal is long enough to be replaced by a snapshot. */
     synchronized boolean isLong() {
-        return end > LONG_BYTES && end > 2 * snapshotBytes;
+        return end > LONG_BYTES && (end > 2 * snapshotBytes || changeCount > MANY_CHANGES);
     }
 
     /**
@@ -297,7 +305,7 @@ public final class CatalogJournal {
 
     /** As {@link #snapshot(List, Set)}, and runs {@code progress} after each change is encoded. */
     void snapshot(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) throws IOException {
-        beginGeneration(payloads(catalog, deletedQueues, progress));
+        beginGeneration(new SnapshotContent(catalog, deletedQueues, progress));
     }
 
     /**
@@ -308,27 +316,17 @@ public final class CatalogJournal {
      */
     public static Manifest writeGeneration(Disk disk, long generation, List<Change> catalog, Set<Long> deletedQueues)
             throws IOException {
-        ByteBuffer snapshot = Segment.content(generation, payloads(catalog, deletedQueues, () -> {}));
-        Manifest manifest = new Manifest(generation, generation, snapshot.limit());
+        SnapshotContent snapshot = new SnapshotContent(catalog, deletedQueues, () -> {});
+        Manifest manifest = new Manifest(generation, generation, snapshot.size());
         // Write the snapshot first, because recovery reads the newest generation if the manifest is corrupt.
-        disk.replace(snapshotName(generation), snapshot);
+        disk.replace(snapshotName(generation), snapshot.size(), snapshot.parts(generation));
         disk.replace(journalName(generation), Segment.content(generation, List.of()));
         return manifest;
     }
 
-    private static List<byte[]> payloads(List<Change> catalog, Set<Long> deletedQueues, Runnable progress) {
-        List<byte[]> payloads = new ArrayList<>();
-        for (Change change : catalog) {
-            payloads.add(Records.payload(Records.CHANGE, ChangeCodec.encode(change)));
-            progress.run();
-        }
-        deletedQueues.forEach(queue -> payloads.add(Records.payload(Records.QUEUE_DELETED, queue)));
-        return payloads;
-    }
-
     /** The size of the files that the first {@link #snapshot} creates. */
     synchronized long bytesForFirstSnapshot(List<Change> catalog, Set<Long> deletedQueues) {
-        long size = Segment.HEAD_BYTES + (long) Records.bytes(payloads(catalog, deletedQueues, () -> {}));
+        long size = new SnapshotContent(catalog, deletedQueues, () -> {}).size();
         return size + journalBytes(size);
     }
 
@@ -337,14 +335,13 @@ public final class CatalogJournal {
         return 2L * Segment.HEAD_BYTES + step + snapshot + Math.max(2 * step, journal == null ? 0 : left());
     }
 
-    private synchronized void beginGeneration(List<byte[]> payloads) throws IOException {
+    private synchronized void beginGeneration(SnapshotContent snapshot) throws IOException {
         long next = generation + 1;
-        ByteBuffer snapshot = Segment.content(next, payloads);
-        int size = snapshot.limit();
+        long size = snapshot.size();
         long length = journalBytes(size);
         Disk.File begun = disk.create(journalName(next), length, Segment.head(next));
         try {
-            disk.replace(snapshotName(next), snapshot);
+            disk.replace(snapshotName(next), size, snapshot.parts(next));
         } catch (NotWrittenException e) {
             begun.close();
             disk.delete(journalName(next));
@@ -363,6 +360,7 @@ public final class CatalogJournal {
         toldFlushed = Segment.HEAD_BYTES;
         allocated = length;
         snapshotBytes = size;
+        changeCount = 0;
         assert journal.size() == allocated && !isShort()
                 : journal.name() + " has " + journal.size() + " bytes, counts as " + allocated + " and has " + left()
                         + " left";

@@ -2,6 +2,7 @@ package io.jumpmq.store.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.List;
 
 /**
@@ -53,7 +54,12 @@ public interface Disk {
     void deleteUnfinished() throws IOException;
 
     /** Creates or replaces a file atomically and durably: a crash leaves either the old or the new content. */
-    void replace(String name, ByteBuffer content) throws IOException;
+    default void replace(String name, ByteBuffer content) throws IOException {
+        replace(name, content.remaining(), List.of(content).iterator());
+    }
+
+    /** The same for content that comes in parts, so that a large file need not be in memory at once. */
+    void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException;
 
     /** The free space on the disk. */
     long usableBytes() throws IOException;

@@ -2,6 +2,7 @@ package io.jumpmq.store.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -110,8 +111,8 @@ public final class DiskStalls {
         }
 
         @Override
-        public void replace(String name, ByteBuffer content) throws IOException {
-            run(content.remaining(), () -> super.replace(name, content));
+        public void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException {
+            run(size, () -> super.replace(name, size, parts));
         }
 
         @Override

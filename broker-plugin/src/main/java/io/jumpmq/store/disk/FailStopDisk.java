@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -67,11 +68,11 @@ public final class FailStopDisk extends ForwardingDisk {
     }
 
     @Override
-    public void replace(String name, ByteBuffer content) throws IOException {
+    public void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException {
         synchronized (names) {
             check();
             try {
-                super.replace(name, content);
+                super.replace(name, size, parts);
             } catch (FlushFailedException e) {
                 throw fail(e);
             }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -167,8 +168,17 @@ public final class FileDisk implements Disk {
     }
 
     @Override
-    public void replace(String name, ByteBuffer content) throws IOException {
-        put(name, content.remaining(), channel -> writeFully(channel, content, 0));
+    public void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException {
+        put(name, size, channel -> {
+            long at = 0;
+            while (parts.hasNext()) {
+                ByteBuffer part = parts.next();
+                int bytes = part.remaining();
+                writeFully(channel, part, at);
+                at += bytes;
+            }
+            assert at == size : name + " got " + at + " bytes instead of " + size;
+        });
     }
 
     /** Writes the content of a new file. */

@@ -2,6 +2,7 @@ package io.jumpmq.store.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.List;
 
 /** Passes every call to another disk. A subclass overrides the calls that it observes. */
@@ -43,8 +44,8 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public void replace(String name, ByteBuffer content) throws IOException {
-        disk.replace(name, content);
+    public void replace(String name, long size, Iterator<ByteBuffer> parts) throws IOException {
+        disk.replace(name, size, parts);
     }
 
     @Override

@@ -106,7 +106,7 @@ public interface CatalogLog {
         /**
          * The batch was refused, and nothing has changed.
          *
-         * @param index the position of the refused command; -1 if the disk is full
+         * @param index the position of the refused command; -1 if the disk or the heap is full
          */
         record Refused(int index, AmqpException reason) implements Outcome {}
 
