@@ -61,6 +61,24 @@ groups:
           summary: "Node {{ $labels.instance }} refuses new connections"
           description: "It has reached connection_max, or the limit on open files. 'jumpmq problems' says which. Look for an application that leaks connections."
           problems: connection_limit
+      - alert: JumpMqHeapFilling
+        expr: max by (job, instance) (jumpmq_problems{kind="memory_alarm", severity="warning"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queues, bindings or other objects are filling the heap of {{ $labels.instance }}"
+          description: "The node will refuse new ones. 'jumpmq problems' names the largest group. Look for an application that leaks them."
+          problems: memory_alarm
+      - alert: JumpMqHeapFull
+        expr: max by (job, instance) (jumpmq_problems{kind="memory_alarm", severity="critical"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The heap of {{ $labels.instance }} is full, so new queues and bindings are refused"
+          description: "'jumpmq problems' names the largest group of objects. Delete the unused ones, or raise the heap."
+          problems: memory_alarm
       - alert: JumpMqDeadLettersHaveNoConsumer
         expr: max by (job, vhost, queue) (jumpmq_queue_problem{kind="no_consumers", severity="warning"})
         for: 5m

@@ -402,6 +402,20 @@ tests:
       - expr: *firing
         eval_time: 6m
         exp_samples: [{labels: '{alertname="JumpMqConnectionLimit"}', value: 1}]
+  - name: a heap that objects fill is reported before the node refuses them, and again when it does
+    interval: 1m
+    input_series:
+      - series: jumpmq_problems{job="mq", instance="n1", kind="memory_alarm", severity="warning"}
+        values: 1x4 0x4
+      - series: jumpmq_problems{job="mq", instance="n1", kind="memory_alarm", severity="critical"}
+        values: 0x4 1x4
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{labels: '{alertname="JumpMqHeapFilling"}', value: 1}]
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="JumpMqHeapFull"}', value: 1}]
   - name: a disk that fills is reported before it is full, and a disk that stays half full is not
     interval: 1m
     input_series:

@@ -180,6 +180,10 @@ public final class JumpMq implements AutoCloseable {
         boolean keepsAlive = true;
         boolean shovelsConnect = true;
         boolean skipsUnchangedDefinitions;
+
+        /** Whether the broker has the JVM to itself. Otherwise the live heap says nothing about the broker's objects. */
+        boolean ownsHeap;
+
         final List<DefinitionFile> definitions = new ArrayList<>();
 
         @Nullable ClusterSettings cluster;

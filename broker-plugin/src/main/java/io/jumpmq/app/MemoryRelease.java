@@ -182,7 +182,7 @@ final class MemoryRelease {
                 Heap heap = Heap.now(heldBytes);
                 if (isDue(heap)) {
                     boolean isCompact = shrinkHeap(heldBytes);
-                    trimNativeHeap();
+                    command("systemTrimNativeHeap");
                     settled(Heap.now(heldBytes));
                     if (!isCompact) {
                         settledOldBytes = 0; // So that it is tried again when the node is idle.
@@ -216,11 +216,30 @@ final class MemoryRelease {
     }
 
     /**
+     * Collects the whole heap without shrinking it, and returns when the old generation holds little but live objects. G1
+     * does that without a long pause, and may leave garbage in regions that are nearly full. Any thread may call it.
+     */
+    static synchronized void collectAll() {
+        if (areOn("DisableExplicitGC")) {
+            command("gcRun"); // That option does not apply to this command.
+        } else {
+            collect(option(MIN_FREE), "100");
+        }
+        if (ownCollector() == Collector.CONCURRENT) {
+            try {
+                compact(() -> 0);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /**
      * Compacts G1's old generation. A concurrent collection frees only the regions without live objects. G1 compacts
      * the others during later young collections, which an idle node never has, so this method enables periodic
      * collections for as long as they free memory. Returns false if the old generation has grown instead.
      */
-    private static boolean compact(LongSupplier heldBytes) throws InterruptedException {
+    private static synchronized boolean compact(LongSupplier heldBytes) throws InterruptedException {
         String interval = option(PERIODIC_MILLIS);
         options().setVMOption(PERIODIC_MILLIS, "20");
         long freed;
@@ -234,7 +253,7 @@ final class MemoryRelease {
     }
 
     /** Collects the whole heap, and resizes it so that its free part is within these bounds. */
-    private static void collect(String minFreePercent, String maxFreePercent) {
+    private static synchronized void collect(String minFreePercent, String maxFreePercent) {
         String min = option(MIN_FREE);
         String max = option(MAX_FREE);
         keepFree(minFreePercent, maxFreePercent);
@@ -248,16 +267,13 @@ final class MemoryRelease {
         options().setVMOption(MIN_FREE, minPercent);
     }
 
-    private static void trimNativeHeap() {
+    /** Runs one of the JVM's diagnostic commands. */
+    private static void command(String name) {
         try {
             ManagementFactory.getPlatformMBeanServer()
-                    .invoke(
-                            new ObjectName("com.sun.management:type=DiagnosticCommand"),
-                            "systemTrimNativeHeap",
-                            null,
-                            null);
+                    .invoke(new ObjectName("com.sun.management:type=DiagnosticCommand"), name, null, null);
         } catch (JMException e) {
-            LOG.debug("This JVM cannot trim its native heap", e);
+            LOG.debug("This JVM cannot run the command {}", name, e);
         }
     }
 

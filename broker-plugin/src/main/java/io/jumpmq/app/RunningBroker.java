@@ -64,6 +64,7 @@ final class RunningBroker implements AutoCloseable {
     private final Watchdog watchdog;
     private final Shovels shovels;
     private final StartupImport startupImport;
+    private volatile @Nullable HeapWatch heapWatch;
 
     RunningBroker(
             JumpMq.Builder settings,
@@ -176,6 +177,9 @@ final class RunningBroker implements AutoCloseable {
     }
 
     private void open(JumpMq.Builder settings, List<Listener> wanted, StartReport report) throws IOException {
+        if (settings.ownsHeap) {
+            heapWatch = HeapWatch.start(node);
+        }
         watchdog.start();
         report.at("starting the listeners");
         for (Listener listener : wanted) {
@@ -253,6 +257,10 @@ final class RunningBroker implements AutoCloseable {
     @Override
     public void close() {
         startupImport.close();
+        HeapWatch watching = heapWatch;
+        if (watching != null) {
+            watching.close();
+        }
         watchdog.stop(this::stopInOrder);
     }
 

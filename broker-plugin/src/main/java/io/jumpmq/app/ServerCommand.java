@@ -8,6 +8,7 @@ import io.jumpmq.app.logging.LogSettings;
 import io.jumpmq.app.logging.RecentLog;
 import io.jumpmq.app.plugins.Plugins;
 import io.jumpmq.app.startup.NodeName;
+import io.jumpmq.broker.heap.HeapGuard;
 import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.http.LocalLoginFiles;
 import io.jumpmq.config.ConfigException;
@@ -78,6 +79,10 @@ final class ServerCommand implements Callable<Integer> {
      */
     private static final int MACHINE_FAILED = 4;
 
+    /** It is computed in advance, because there may be no memory when it is needed. */
+    private static final String LARGER_HEAP =
+            HeapGuard.heapOptionFor(Runtime.getRuntime().maxMemory());
+
     /** The largest share of the heap that messages may use, whatever is configured. The broker needs the rest. */
     private static final double MAX_HEAP_SHARE = 0.9;
 
@@ -118,8 +123,9 @@ final class ServerCommand implements Callable<Integer> {
             ContainerLimit.warnIfMissed();
             MessageSizes.warnIfLowered(settings);
             ListenerSettings.limitRenegotiation(settings);
-            broker = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM))
-                    .recentLog(recent::lines)
+            JumpMq.Builder builder = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM));
+            builder.ownsHeap = true;
+            broker = builder.recentLog(recent::lines)
                     .localLogin(LocalLoginFiles.of(System.getenv()))
                     .giveUpUpon(process.stopped())
                     .onHang(ServerProcess::haltHung)
@@ -130,6 +136,9 @@ final class ServerCommand implements Callable<Integer> {
                     e.getCause() == null ? e.getMessage() : e.getCause().getMessage()));
         } catch (ConfigException | IllegalArgumentException e) {
             return refuse(String.valueOf(e.getMessage()));
+        } catch (OutOfMemoryError e) {
+            giveUp(e);
+            throw e;
         } finally {
             if (broker == null) {
                 process.giveUp();
@@ -167,8 +176,9 @@ final class ServerCommand implements Callable<Integer> {
         try {
             LOG.error(
                     "Fatal JVM error; exiting with code {}. Confirmed messages are on disk: restart the node, with a"
-                            + " larger heap (-Xmx) if it keeps running out of memory.",
+                            + " larger heap (JUMPMQ_JAVA_OPTS={}) if it runs out of memory again or at its start.",
                     MACHINE_FAILED,
+                    LARGER_HEAP,
                     failure);
         } finally {
             ServerProcess.halt(MACHINE_FAILED);

@@ -10,6 +10,7 @@ import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.VolatileCatalogLog;
 import io.jumpmq.broker.flow.MemoryBudget;
+import io.jumpmq.broker.heap.HeapGuard;
 import io.jumpmq.broker.leader.LocalQueue;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -47,6 +48,7 @@ public final class Broker {
     private final Backpressure backpressure;
     private final QueueRegistry queues;
     private final CatalogActor commands;
+    private final HeapGuard heap;
     private final ClusterLoad clusterLoad;
     private final ReplyAddresses replies;
     private final Receipts receipts;
@@ -88,7 +90,9 @@ public final class Broker {
         this.commands = new CatalogActor(catalogLoop, incarnation, types, new Observer(), log);
         this.queues = new QueueRegistry(
                 incarnation, this.loops, commands, store, memory, backpressure, counters, placement, LocalQueue::new);
-        this.clusterLoad = new ClusterLoad(commands.catalog(), backpressure);
+        this.heap = new HeapGuard(commands.catalog(), incarnation.node(), memory);
+        commands.admitThrough(heap);
+        this.clusterLoad = new ClusterLoad(commands.catalog(), backpressure, heap);
         OtherNodes otherNodes = new OtherNodes();
         this.replies = new ReplyAddresses(incarnation.node(), this.loops, otherNodes, counters.drops());
         this.receipts = new Receipts(incarnation.node(), otherNodes);
@@ -152,6 +156,11 @@ public final class Broker {
     /** The memory that messages may take. */
     public MemoryBudget memory() {
         return memory;
+    }
+
+    /** Whether the heap has room for new objects. */
+    public HeapGuard heap() {
+        return heap;
     }
 
     /** Whether publishers must wait. */
@@ -238,6 +247,7 @@ public final class Broker {
         public void applied(Change change) {
             listeners.forEach(listener -> listener.applied(change));
             queues.abandoned().applied(change);
+            heap.applied(change);
             if (change instanceof Change.MemberRemoved) {
                 queues.placement().forgetDeparted();
             }

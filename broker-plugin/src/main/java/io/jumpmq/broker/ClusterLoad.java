@@ -2,24 +2,28 @@ package io.jumpmq.broker;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.heap.HeapGuard;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.runtime.Backpressure;
 import io.jumpmq.security.User;
 import io.jumpmq.security.UserLimits;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** The connections, channels and alarms of all nodes, since limits apply to the cluster's totals. Thread-safe. */
 public final class ClusterLoad {
     private final Catalog catalog;
     private final Backpressure backpressure;
+    private final HeapGuard heap;
     private final Tally vhostConnections = new Tally();
     private final Tally userConnections = new Tally();
     private final Tally userChannels = new Tally();
     private volatile Map<NodeId, Load> others = Map.of();
 
-    ClusterLoad(Catalog catalog, Backpressure backpressure) {
+    ClusterLoad(Catalog catalog, Backpressure backpressure, HeapGuard heap) {
         this.catalog = catalog;
         this.backpressure = backpressure;
+        this.heap = heap;
     }
 
     /** Connections by virtual host. */
@@ -47,6 +51,7 @@ public final class ClusterLoad {
     public Load local() {
         return new Load(
                 backpressure.alarms(),
+                heap.usage().level(),
                 vhostConnections.counts(name -> {
                     VirtualHost vhost = catalog.vhost(name);
                     return vhost != null && vhost.limits().maxConnections().isPresent();
@@ -58,6 +63,9 @@ public final class ClusterLoad {
     /** Replaces the reports of the other nodes. */
     public void countOthers(Map<NodeId, Load> loads) {
         others = Map.copyOf(loads);
+        heap.reportOthers(loads.entrySet().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, load -> load.getValue().heap())));
         vhostConnections.countElsewhere(
                 loads.values().stream().map(Load::vhostConnections).toList());
         userConnections.countElsewhere(

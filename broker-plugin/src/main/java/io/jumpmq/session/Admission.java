@@ -6,6 +6,8 @@ import io.jumpmq.broker.Firehose;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogLog;
+import io.jumpmq.broker.heap.ConnectionObjects;
+import io.jumpmq.broker.heap.ObjectKind;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.Principal;
@@ -16,9 +18,9 @@ import java.util.OptionalInt;
 
 /**
  * The record that a connection was let into a virtual host as a user. It provides that user's permissions, and counts
- * the connection and its channels against the user's and the virtual host's limits.
+ * the connection and its channels against the user's and the virtual host's limits, and against the heap.
  */
-public record Admission(ConnectionContext context, Principal user, VirtualHost vhost) {
+public record Admission(ConnectionContext context, Principal user, VirtualHost vhost, ConnectionObjects objects) {
     /**
      * Admits a connection if the user may access the virtual host and no connection limit is reached. The caller must
      * call {@link #leave} exactly once.
@@ -32,8 +34,10 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
             throw new AmqpException(
                     refusal, "access to vhost '" + vhost.name() + "' refused for user '" + user.name() + "'");
         }
+        ConnectionObjects objects = broker.heap().connect(vhost.name(), user);
         OptionalInt max = broker.clusterLoad().limits(user.name()).maxConnections();
         if (!broker.clusterLoad().userConnections().add(user.name(), max)) {
+            objects.close();
             throw new LimitException(
                     ReplyCode.NOT_ALLOWED,
                     "connection refused for user '" + user.name() + "': user connection limit (" + max.orElse(0)
@@ -41,21 +45,23 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
         }
         OptionalInt vhostMax = vhost.limits().maxConnections();
         if (!broker.clusterLoad().vhostConnections().add(vhost.name(), vhostMax)) {
+            objects.close();
             broker.clusterLoad().userConnections().subtract(user.name(), 1);
             throw new LimitException(
                     ReplyCode.NOT_ALLOWED,
                     "access to vhost '" + vhost.name() + "' refused for user '" + user.name() + "': connection limit ("
                             + vhostMax.orElse(0) + ") is reached");
         }
-        return new Admission(context, user, vhost);
+        return new Admission(context, user, vhost, objects);
     }
 
     /**
      * Counts a new channel or session against the user's limit. The caller must call {@link #endChannel} exactly once.
      *
-     * @throws LimitException if the user's channel limit is reached
+     * @throws LimitException if the user's channel limit is reached, or the heap is full
      */
     public void beginChannel() {
+        objects.requireRoom(ObjectKind.CHANNEL, ReplyCode.NOT_ALLOWED);
         OptionalInt max = context.broker().clusterLoad().limits(user.name()).maxChannels();
         if (!context.broker().clusterLoad().userChannels().add(user.name(), max)) {
             throw new LimitException(
@@ -63,10 +69,12 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
                     "number of channels opened for user '" + user.name()
                             + "' has reached the maximum allowed user limit of " + max.orElse(0));
         }
+        objects.add(ObjectKind.CHANNEL, 1);
     }
 
     /** Stops counting a channel or session against the user's limit. */
     public void endChannel() {
+        objects.add(ObjectKind.CHANNEL, -1);
         context.broker().clusterLoad().userChannels().subtract(user.name(), 1);
     }
 
@@ -86,7 +94,7 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
                     refusal,
                     "the new token must give user '" + user.name() + "' access to vhost '" + vhost.name() + "'");
         }
-        return new Admission(context, next, vhost);
+        return new Admission(context, next, vhost, objects);
     }
 
     /** The user's current permissions in the virtual host. */
@@ -101,6 +109,7 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
 
     /** Stops counting the connection against the limits, and deletes its exclusive queues. */
     public void leave(Receiver<CatalogLog.Outcome> then) {
+        objects.close();
         context.broker().clusterLoad().vhostConnections().subtract(vhost.name(), 1);
         context.broker().clusterLoad().userConnections().subtract(user.name(), 1);
         context.broker()

@@ -6,6 +6,7 @@ import io.jumpmq.broker.Firehose;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.heap.ConnectionObjects;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
@@ -137,6 +138,11 @@ public abstract class Admitted implements Stage {
 
     protected final Admission admission() {
         return admission;
+    }
+
+    /** What this connection counts against the heap. */
+    public final ConnectionObjects objects() {
+        return admission.objects();
     }
 
     public final VirtualHost vhost() {

@@ -1,7 +1,7 @@
 package io.jumpmq.value;
 
 /** Thrown when a limit that an operator has configured is reached. */
-public final class LimitException extends AmqpException {
+public class LimitException extends AmqpException {
     private static final long serialVersionUID = 1L;
 
     public LimitException(ReplyCode reply, String text) {

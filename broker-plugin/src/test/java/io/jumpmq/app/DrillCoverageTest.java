@@ -20,6 +20,7 @@ class DrillCoverageTest {
                     ConsumerDrillsIT.class,
                     StartDrillsIT.class,
                     CopyDrillsIT.class,
+                    HeapExhaustionIT.class,
                     OtherReleaseDrillsIT.class)
             .flatMap(type -> Stream.of(type.getDeclaredMethods()))
             .flatMap((Method method) -> Stream.ofNullable(method.getAnnotation(Drill.class)))

@@ -44,7 +44,13 @@ public final class MemoryBudget {
 
     private volatile long smallestNeed = Long.MAX_VALUE;
     private volatile long limitBytes;
-    private final long reserveBytes;
+    private volatile long reserveBytes;
+
+    // The limit and the reserve as they are set, and the room that may lower them. The last two are guarded by this.
+    private final long fullReserveBytes;
+    private long fullLimitBytes;
+    private long roomBytes = Long.MAX_VALUE;
+
     private final long messageBytes;
     private final int loops;
     private final Runnable onSpent;
@@ -84,7 +90,9 @@ public final class MemoryBudget {
      */
     public MemoryBudget(long limitBytes, long connectionBytes, long messageBytes, int loops, Runnable onSpent) {
         requireNotNegative(limitBytes);
-        this.reserveBytes = Math.min(connectionBytes, Long.MAX_VALUE / 8) / 2 * 3;
+        this.fullReserveBytes = Math.min(connectionBytes, Long.MAX_VALUE / 8) / 2 * 3;
+        this.reserveBytes = fullReserveBytes;
+        this.fullLimitBytes = limitBytes;
         this.messageBytes = messageBytes;
         this.loops = loops;
         this.limitBytes = limitBytes;
@@ -130,10 +138,35 @@ public final class MemoryBudget {
     /** Sets the limit, from any thread. A limit of 0 blocks all publishers. */
     public void limit(long bytes) {
         requireNotNegative(bytes);
-        limitBytes = bytes;
+        synchronized (this) {
+            fullLimitBytes = bytes;
+            fitIntoRoom();
+        }
         ids.follow(bytes);
         keys.follow(bytes);
         add(0);
+    }
+
+    /**
+     * Lowers the limit and the consumers' reserve, as far as needed for the {@link #pageableBytes} to fit into the part of the
+     * heap that other objects leave. {@link Long#MAX_VALUE} restores both. Any thread may call it.
+     */
+    public void confine(long bytes) {
+        synchronized (this) {
+            if (bytes == Long.MAX_VALUE && roomBytes == bytes) {
+                return;
+            }
+            roomBytes = bytes;
+            fitIntoRoom();
+        }
+        add(0, 0);
+    }
+
+    private void fitIntoRoom() {
+        reserveBytes = Math.min(fullReserveBytes, roomBytes / 3);
+        limitBytes = roomBytes == Long.MAX_VALUE
+                ? fullLimitBytes
+                : Math.min(fullLimitBytes, unpageableBytes() / 9 * 10 + roomBytes - reserveBytes);
     }
 
     /** Adds to the memory that queues and connections hold, from any thread. A negative amount releases memory. */
@@ -281,6 +314,11 @@ public final class MemoryBudget {
     /** Whether publishers have to wait. Any thread. */
     public boolean isSpent() {
         return spent;
+    }
+
+    /** The {@link #heldBytes} without the deduplication ids and parked keys, which never leave the heap. Any thread. */
+    public long pageableBytes() {
+        return Math.max(0, heldBytes() - unpageableBytes());
     }
 
     /** The memory that queues and connections have reported. Any thread may read it. */

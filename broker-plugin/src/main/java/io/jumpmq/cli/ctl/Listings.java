@@ -4,17 +4,21 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** The list verbs: each one's API resource, its columns, and the API fields behind those columns. */
 final class Listings {
     private static final int MAX_COLUMNS = 64;
+    private static final int TOO_LARGE = 413;
+    private static final int PAGE_SIZE = 250;
 
     /** The columns that are printed as JSON in every output format. */
     private static final Set<String> AS_JSON = Set.of("definition", "value", "limits");
@@ -60,12 +64,29 @@ final class Listings {
         private Rows rows(CtlCommand ctl, List<String> arguments, List<String> shown) {
             List<List<JsonNode>> rows = new ArrayList<>();
             Predicate<JsonNode> isWanted = wanted(ctl);
-            for (JsonNode item : ctl.client().get(path.apply(ctl.vhost, arguments))) {
+            fetch(ctl.client(), path.apply(ctl.vhost, arguments), item -> {
                 if (isWanted.test(item)) {
                     rows.add(shown.stream().map(column -> value(item, column)).toList());
                 }
-            }
+            });
             return new Rows(shown, rows);
+        }
+
+        /** Fetches a list at once, or page by page if the node has too little memory for all of it. */
+        private static void fetch(ManagementClient client, String path, Consumer<JsonNode> items) {
+            try {
+                client.get(path).forEach(items);
+            } catch (ManagementException e) {
+                if (e.status() != TOO_LARGE) {
+                    throw e;
+                }
+                String paged = path + (path.contains("?") ? "&" : "?") + "page_size=" + PAGE_SIZE + "&page=";
+                for (int page = 1, pages = 1; page <= pages; page++) {
+                    JsonNode answer = client.get(paged + page);
+                    answer.path("items").forEach(items);
+                    pages = answer.path("page_count").asInt();
+                }
+            }
         }
 
         /** The filter for --local, --online and --offline. */

@@ -2,9 +2,11 @@ package io.jumpmq.cluster.link;
 
 import io.jumpmq.broker.Load;
 import io.jumpmq.broker.flow.Congestion;
+import io.jumpmq.broker.heap.HeapLevel;
 import io.netty.buffer.ByteBuf;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -13,18 +15,25 @@ public final class LoadCodec {
     private static final int MEMORY = 1;
     private static final int DISK = 2;
 
+    /** The other bits hold the heap's level, as its index here. Up to 1.0.0, nodes leave them 0 and ignore them. */
+    private static final List<HeapLevel> LEVELS =
+            List.of(HeapLevel.NORMAL, HeapLevel.HIGH, HeapLevel.FULL, HeapLevel.EXHAUSTED);
+
+    private static final int LEVEL_SHIFT = 2;
+
     private LoadCodec() {}
 
     public static void write(ByteBuf out, Load load) {
         out.writeByte((load.alarms().contains(Congestion.MEMORY) ? MEMORY : 0)
-                | (load.alarms().contains(Congestion.DISK) ? DISK : 0));
+                | (load.alarms().contains(Congestion.DISK) ? DISK : 0)
+                | (LEVELS.indexOf(load.heap()) << LEVEL_SHIFT));
         write(out, load.vhostConnections());
         write(out, load.userConnections());
         write(out, load.userChannels());
     }
 
     public static Load read(ByteBuf in) {
-        int bits = in.readByte();
+        int bits = in.readUnsignedByte();
         Set<Congestion> alarms = EnumSet.noneOf(Congestion.class);
         if ((bits & MEMORY) != 0) {
             alarms.add(Congestion.MEMORY);
@@ -32,7 +41,9 @@ public final class LoadCodec {
         if ((bits & DISK) != 0) {
             alarms.add(Congestion.DISK);
         }
-        return new Load(alarms, readCounts(in), readCounts(in), readCounts(in));
+        int level = bits >> LEVEL_SHIFT;
+        HeapLevel heap = level < LEVELS.size() ? LEVELS.get(level) : HeapLevel.NORMAL; // Unknown values are ignored.
+        return new Load(alarms, heap, readCounts(in), readCounts(in), readCounts(in));
     }
 
     private static void write(ByteBuf out, Map<String, Integer> counts) {

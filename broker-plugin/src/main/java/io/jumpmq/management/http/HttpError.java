@@ -4,6 +4,7 @@ import io.jumpmq.broker.AlarmException;
 import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.catalog.log.NoQuorumException;
 import io.jumpmq.broker.catalog.log.OutcomeUnknownException;
+import io.jumpmq.broker.heap.HeapFullException;
 import io.jumpmq.broker.queue.port.QueueUnreachableException;
 import io.jumpmq.value.AmqpException;
 
@@ -111,6 +112,9 @@ public final class HttpError extends RuntimeException {
         }
         if (failure instanceof QueueUnreachableException) {
             return new HttpError(SERVICE_UNAVAILABLE, "unreachable", reason);
+        }
+        if (failure instanceof HeapFullException) {
+            return new HttpError(INSUFFICIENT_STORAGE, "insufficient_storage", reason);
         }
         if (failure instanceof AlarmException) {
             return new HttpError(SERVICE_UNAVAILABLE, "resource_alarm", reason);

@@ -5,6 +5,7 @@ import io.jumpmq.security.User;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,8 @@ public final class HttpMemory {
     private static final String ADVICE =
             "ask for less (a list takes page=1&page_size=500), or give the broker a larger heap";
 
-    private final long capacity;
+    private final long fullCapacity;
+    private final LongSupplier roomBytes;
     private final boolean isForWork;
     private final Map<String, Long> usedByUser = new HashMap<>();
     private long used;
@@ -27,7 +29,12 @@ public final class HttpMemory {
     }
 
     HttpMemory(long bytes, boolean isForWork) {
-        this.capacity = bytes;
+        this(bytes, isForWork, () -> Long.MAX_VALUE);
+    }
+
+    private HttpMemory(long bytes, boolean isForWork, LongSupplier roomBytes) {
+        this.fullCapacity = bytes;
+        this.roomBytes = roomBytes;
         this.isForWork = isForWork;
     }
 
@@ -39,6 +46,11 @@ public final class HttpMemory {
     /** The budget for what requests build while they run: parsed bodies, lists and previews. */
     public static HttpMemory forWork() {
         return new HttpMemory(Runtime.getRuntime().maxMemory() / 4, true);
+    }
+
+    /** A budget like this one that also stays within three quarters of what the node's objects leave of the heap. */
+    public HttpMemory within(LongSupplier room) {
+        return new HttpMemory(fullCapacity, isForWork, room);
     }
 
     /** Whether a response's {@code error} says that a reservation was refused. */
@@ -69,6 +81,7 @@ public final class HttpMemory {
          *     would exceed the limit even if it ran alone
          */
         public void add(long more) {
+            long capacity = Math.min(fullCapacity, roomBytes.getAsLong() / 4 * 3);
             long limit = user == null ? capacity : capacity / 4 * 3;
             synchronized (HttpMemory.this) {
                 if (isForWork && bytes + more > limit) {

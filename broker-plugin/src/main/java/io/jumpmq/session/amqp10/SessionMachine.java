@@ -1,6 +1,7 @@
 package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.heap.ObjectKind;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -185,7 +186,7 @@ final class SessionMachine {
     }
 
     private void end(LinkMachine link, ErrorCondition why, Departure departure) {
-        if (links.remove(link)) {
+        if (removeLink(link)) {
             link.close(departure, () -> {});
             refuse(link.link(), why);
         }
@@ -194,7 +195,7 @@ final class SessionMachine {
     /** Sends a detach with an error. If the link was not attached yet, an attach without a terminus is sent first. */
     private void refuse(Link link, ErrorCondition why) {
         log(link, why.getDescription());
-        links.add(new RefusedLink(this, link));
+        addLink(new RefusedLink(this, link));
         link.setCondition(why);
         link.open();
         link.close();
@@ -249,9 +250,10 @@ final class SessionMachine {
 
     private void attach(Link link, @Nullable String subscription) {
         if (isOpen()) {
+            connection.objects().requireRoom(ObjectKind.LINK, ReplyCode.PRECONDITION_FAILED);
             LinkMachine machine = Links.attach(this, link, subscription);
             link.setContext(machine);
-            links.add(machine);
+            addLink(machine);
         }
     }
 
@@ -278,7 +280,7 @@ final class SessionMachine {
 
     /** Handles the client's detach, and answers it once the link's deliveries are back in the queue. */
     void detached(LinkMachine machine, boolean closed) {
-        links.remove(machine);
+        removeLink(machine);
         machine.close(Departure.ofClient(connection.context()), connection.awaited(() -> {
             if (closed) {
                 machine.link().close();
@@ -290,8 +292,21 @@ final class SessionMachine {
     }
 
     void remove(RefusedLink link) {
-        links.remove(link);
+        removeLink(link);
         link.link().free();
+    }
+
+    private void addLink(LinkMachine link) {
+        links.add(link);
+        connection.objects().add(ObjectKind.LINK, 1);
+    }
+
+    private boolean removeLink(LinkMachine link) {
+        boolean wasAttached = links.remove(link);
+        if (wasAttached) {
+            connection.objects().add(ObjectKind.LINK, -1);
+        }
+        return wasAttached;
     }
 
     /** The session's links of this type. */
@@ -423,6 +438,7 @@ final class SessionMachine {
         connection.context().broker().counters().channels(loop()).channelClosed();
         List<LinkMachine> left = List.copyOf(links);
         links.clear();
+        connection.objects().add(ObjectKind.LINK, -left.size());
         Countdown closed = new Countdown(left.size(), then);
         left.forEach(link -> link.close(departure, closed));
     }

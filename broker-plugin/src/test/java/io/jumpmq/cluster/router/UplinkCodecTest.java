@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.catalog.log.CatalogLog.Outcome;
 import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.broker.heap.HeapLevel;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.Member;
@@ -42,7 +43,7 @@ class UplinkCodecTest {
         Outcome committed = new Outcome.Committed(List.of(new Change.UserDeleted("u")));
         List<Command> commands = List.of(new Command.DeleteUser("u"));
         Member member = new Member(1, 2, 3, Member.State.ALIVE, new Address("h", 4), "r", "m");
-        Load load = new Load(Set.of(), Map.of("v", 1), Map.of("u", 2), Map.of("u", 3));
+        Load load = new Load(Set.of(), HeapLevel.NORMAL, Map.of("v", 1), Map.of("u", 2), Map.of("u", 3));
         MemberState node = new MemberState(
                 new io.jumpmq.broker.cluster.Member(id, "n", "h", 3, "v"),
                 MemberState.Role.LEADER,

@@ -149,7 +149,11 @@ final class NodeProblems {
                 !isMemory && value >= limit ? " The store needs more than the limit for its next file." : "");
         Long ageMillis = alarm.get("milliseconds") instanceof Number age ? Long.valueOf(age.longValue()) : null;
         return new Problem("node", null, String.valueOf(alarm.get("node")))
-                .is(isMemory ? ProblemKind.MEMORY_ALARM : ProblemKind.DISK_ALARM, ageMillis, cause)
+                .is(
+                        isMemory ? ProblemKind.MEMORY_ALARM : ProblemKind.DISK_ALARM,
+                        ProblemKind.Severity.CRITICAL,
+                        ageMillis,
+                        cause)
                 .next(
                         "Consume the longest queues, or "
                                 + (isMemory ? "raise vm_memory_high_watermark." : "free disk space.") + BEFORE_A_PURGE,

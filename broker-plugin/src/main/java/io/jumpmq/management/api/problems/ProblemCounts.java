@@ -13,14 +13,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the problems that a node finds without asking another: those of the queues that it leads, its refusal of clients and of their requests, and its certificates.
+ * Counts the problems that a node finds without asking another: those of the queues that it leads, its refusal of clients and of their requests, its certificates, and a heap that objects fill.
  */
 public final class ProblemCounts {
     /** The kinds that it counts. The others need the reports of several nodes, or would be counted by each. */
     public static final List<ProblemKind> KINDS = List.copyOf(EnumSet.complementOf(EnumSet.of(
             ProblemKind.NODE_ABSENT,
             ProblemKind.NODE_UNANSWERED,
-            ProblemKind.MEMORY_ALARM,
             ProblemKind.DISK_ALARM,
             ProblemKind.DISK_LOW,
             ProblemKind.CLOCK_DIFFERS,
@@ -55,6 +54,7 @@ public final class ProblemCounts {
                 .distinct()
                 .toList();
         rows.addAll(new NodeProblems(node).own(null));
+        HeapProblem.of(node, vhost -> false).ifPresent(rows::add);
         rows.addAll(RefusalProblems.of(node, requester -> true));
         this.counts = rows.stream()
                 .collect(Collectors.groupingBy(

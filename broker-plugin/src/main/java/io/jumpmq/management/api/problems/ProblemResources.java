@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -192,6 +193,9 @@ public final class ProblemResources {
         NodeProblems ofNode = new NodeProblems(node);
         ofNode.own(conditions.outOfServiceMillis()).forEach(rows::add);
         ofNode.lowDisk(conditions).ifPresent(rows::add);
+        Predicate<String> isVisible = name -> call.isMonitor()
+                || call.visibleVhosts().stream().anyMatch(vhost -> vhost.name().equals(name));
+        HeapProblem.of(node, isVisible).ifPresent(rows::add);
         RefusalProblems.of(node, call).forEach(rows::add);
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("problems", rows.sorted());

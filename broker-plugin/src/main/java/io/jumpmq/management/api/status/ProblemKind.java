@@ -15,7 +15,7 @@ public enum ProblemKind {
     NODE_UNANSWERED(Severity.WARNING, Severity.CRITICAL),
     OUT_OF_SERVICE(Severity.WARNING, Severity.CRITICAL),
     CONNECTION_LIMIT(Severity.CRITICAL),
-    MEMORY_ALARM(Severity.CRITICAL),
+    MEMORY_ALARM(Severity.WARNING, Severity.CRITICAL),
     DISK_ALARM(Severity.CRITICAL),
     DISK_LOW(Severity.WARNING),
     FORMER_NODE(Severity.WARNING),

@@ -1,0 +1,114 @@
+package io.jumpmq.broker.heap;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.node.NodeId;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A count of a node's objects. Any thread may take it, so it may miss changes that happen meanwhile. */
+public final class Census {
+    /** The part of a queue's typical size that only its leader's node has. */
+    private static final long LEADER_BYTES = 7_000;
+
+    /**
+     * The objects of one kind in one virtual host.
+     *
+     * @param vhost empty for a kind outside virtual hosts
+     * @param user who has them, or has created most of the recent ones; empty if that is unknown
+     * @param example the name of the newest one that this user has created, or of its destination; empty if that is unknown
+     */
+    public record Group(ObjectKind kind, String vhost, String user, long count, String example) {}
+
+    private long typicalBytes;
+    private long queues;
+    private long failoverBytes;
+    private @Nullable Group largest;
+    private long largestBytes;
+
+    Census(Catalog catalog, NodeId self, Iterable<UserObjects> users) {
+        Map<NodeId, Long> inherited = new HashMap<>();
+        for (VirtualHost vhost : catalog.vhosts()) {
+            long itsBindings = 0;
+            for (ExchangeRecord exchange : vhost.exchanges()) {
+                itsBindings += exchange.bindings.size();
+            }
+            int itsQueues = vhost.queues().size();
+            long ledElsewhere = catalog.cluster().founded() == null ? 0 : countLedElsewhere(vhost, self, inherited);
+            queues += itsQueues;
+            add(
+                    new Group(ObjectKind.QUEUE, vhost.name(), "", itsQueues, ""),
+                    itsQueues * ObjectKind.QUEUE.typicalBytes() - ledElsewhere * LEADER_BYTES);
+            add(ObjectKind.BINDING, vhost.name(), "", itsBindings);
+            add(ObjectKind.EXCHANGE, vhost.name(), "", vhost.exchanges().size());
+            add(ObjectKind.POLICY, vhost.name(), "", vhost.policies().size());
+            add(ObjectKind.SHOVEL, vhost.name(), "", vhost.shovels().size());
+        }
+        add(ObjectKind.VHOST, "", "", catalog.vhosts().size());
+        add(ObjectKind.USER, "", "", catalog.users().size());
+        add(ObjectKind.PARAMETER, "", "", catalog.globalParameters().size());
+        for (UserObjects user : users) {
+            for (ObjectKind kind : ObjectKind.values()) {
+                add(kind, user.vhost(), user.name(), user.count(kind));
+            }
+        }
+        failoverBytes = inherited.values().stream().max(Long::compare).orElse(0L);
+        typicalBytes += failoverBytes;
+    }
+
+    /** Also adds up, for each other node, this node's share of the queues that would need a new leader without it. */
+    private static long countLedElsewhere(VirtualHost vhost, NodeId self, Map<NodeId, Long> inherited) {
+        long count = 0;
+        for (QueueRecord queue : vhost.queues()) {
+            NodeId leader = queue.leaderNode().node();
+            if (!leader.equals(self)) {
+                count++;
+                ReplicaSet replicas = queue.replicas();
+                if (replicas != null && replicas.replicaOn(self) != null) {
+                    inherited.merge(
+                            leader,
+                            LEADER_BYTES / Math.max(1, replicas.replicas().size() - 1),
+                            Long::sum);
+                }
+            }
+        }
+        return count;
+    }
+
+    private void add(ObjectKind kind, String vhost, String user, long count) {
+        if (count > 0) {
+            add(new Group(kind, vhost, user, count, ""), count * kind.typicalBytes());
+        }
+    }
+
+    private void add(Group group, long bytes) {
+        typicalBytes += bytes;
+        if (bytes > largestBytes) {
+            largestBytes = bytes;
+            largest = group;
+        }
+    }
+
+    /** What all objects would take if they had their kinds' typical sizes, plus the {@link #failoverBytes}. */
+    public long typicalBytes() {
+        return typicalBytes;
+    }
+
+    public long queues() {
+        return queues;
+    }
+
+    /** What this node would need in addition, if the node failed from which it would take over the most queues. */
+    public long failoverBytes() {
+        return failoverBytes;
+    }
+
+    /** The group that probably takes the most memory. */
+    @Nullable Group largest() {
+        return largest;
+    }
+}

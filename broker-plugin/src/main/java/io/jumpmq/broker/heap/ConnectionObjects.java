@@ -1,0 +1,52 @@
+package io.jumpmq.broker.heap;
+
+import io.jumpmq.value.ReplyCode;
+
+/** Counts one connection, with its channels, consumers and links, and asks the {@link HeapGuard} for more. Not thread-safe. */
+public final class ConnectionObjects {
+    private final HeapGuard guard;
+    private final UserObjects user;
+    private final boolean isAdministrator;
+    private final int[] counts = new int[ObjectKind.values().length];
+    private long typicalBytes;
+    private boolean isClosed;
+
+    ConnectionObjects(HeapGuard guard, UserObjects user, boolean isAdministrator) {
+        this.guard = guard;
+        this.user = user;
+        this.isAdministrator = isAdministrator;
+        this.counts[ObjectKind.CONNECTION.ordinal()] = 1;
+    }
+
+    /**
+     * Checks that the heap has room for one more object.
+     *
+     * @throws HeapFullException with this code, if it has not
+     */
+    public void requireRoom(ObjectKind kind, ReplyCode refusal) {
+        guard.requireRoom(kind, refusal, user, typicalBytes, isAdministrator);
+    }
+
+    /** Counts new objects, or ended ones if the number is negative. It has no effect after {@link #close}. */
+    public void add(ObjectKind kind, int more) {
+        if (!isClosed && more != 0) {
+            counts[kind.ordinal()] += more;
+            typicalBytes += more * kind.typicalBytes();
+            user.add(kind, more);
+            if (more > 0) {
+                guard.created(more * kind.typicalBytes(), 0);
+            }
+        }
+    }
+
+    /** Stops counting the connection and all that it still has. */
+    public void close() {
+        if (!isClosed) {
+            for (ObjectKind kind : ObjectKind.values()) {
+                add(kind, -counts[kind.ordinal()]);
+            }
+            isClosed = true;
+            guard.forgetIfGone(user);
+        }
+    }
+}

@@ -1,0 +1,198 @@
+package io.jumpmq.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.heap.HeapGuard;
+import io.jumpmq.broker.heap.HeapLevel;
+import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.management.api.problems.HeapProblem;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a node refuses at each level of its heap, which these tests set. {@link HeapExhaustionIT} fills real heaps. */
+class FullHeapTest {
+    private static final long HEAP = 16 << 20;
+
+    private final JumpMq server =
+            JumpMq.builder().port(0).user("app", "app").user("other", "other").start();
+    private final Broker broker = server.running().node().broker();
+    private final List<Connection> connections = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        connections.forEach(Connection::abort);
+        server.close();
+    }
+
+    private void reach(HeapLevel level) {
+        broker.heap().report(new HeapGuard.Usage(level, level.bytes(HEAP), HEAP));
+    }
+
+    private Channel channel(String user) throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setPort(server.port());
+        factory.setUsername(user);
+        factory.setPassword(user);
+        factory.setAutomaticRecoveryEnabled(false);
+        Connection connection = factory.newConnection();
+        connections.add(connection);
+        return connection.createChannel();
+    }
+
+    private static void assertRefused(String kind, ThrowingCallable creation) {
+        assertThatThrownBy(creation).hasStackTraceContaining("not enough memory for another " + kind + ":");
+    }
+
+    private static void repeat(int times, ThrowingCallable action) throws Throwable {
+        for (int i = 0; i < times; i++) {
+            action.call();
+        }
+    }
+
+    /** Does what a worker does when it connects. */
+    private void work(String user) throws Exception {
+        Channel channel = channel(user);
+        String replies = channel.queueDeclare().getQueue();
+        channel.queueBind(replies, "amq.direct", replies);
+        channel.basicConsume(replies, true, (tag, reply) -> {}, tag -> {});
+    }
+
+    private static void declareOrders(Channel channel) throws IOException {
+        channel.exchangeDeclare("orders", "topic", true);
+        channel.queueDeclare("orders", true, false, false, null);
+        channel.queueBind("orders", "orders", "#");
+    }
+
+    @Test
+    void anEmbeddedBrokerDoesNotWatchTheHeap() {
+        assertThat(broker.heap().usage().heapBytes()).isZero();
+    }
+
+    @Test
+    void aFullHeapRefusesNewObjectsAndServesThoseThatExist() throws Exception {
+        Channel channel = channel("app");
+        declareOrders(channel);
+        Connection connection = channel.getConnection();
+        reach(HeapLevel.FULL);
+
+        assertRefused("queue", () -> connection.createChannel().queueDeclare("new", true, false, false, null));
+        assertRefused("exchange", () -> connection.createChannel().exchangeDeclare("new", "topic"));
+        assertRefused("binding", () -> connection.createChannel().queueBind("orders", "orders", "new"));
+        work("app");
+
+        reach(HeapLevel.EXHAUSTED);
+        declareOrders(channel);
+        channel.confirmSelect();
+        channel.basicPublish("orders", "key", null, new byte[1]);
+        channel.waitForConfirmsOrDie();
+        assertThat(channel.queueDelete("orders").getMessageCount()).isOne();
+
+        reach(HeapLevel.HIGH);
+        declareOrders(channel);
+    }
+
+    @Test
+    void pipelinedDeclarationsRunUpToTheFirstNewObject() throws Exception {
+        Channel channel = channel("app");
+        declareOrders(channel);
+        reach(HeapLevel.FULL);
+
+        assertThatThrownBy(() -> {
+                    channel.queueDeclareNoWait("orders", true, false, false, null);
+                    channel.queueDeclareNoWait("orders", true, false, false, null);
+                    channel.queueDeclareNoWait("new", true, false, false, null);
+                    channel.queueDeclarePassive("orders");
+                })
+                .hasStackTraceContaining("not enough memory for another queue");
+        assertThat(broker.catalog().requireVhost("/").queue("new")).isNull();
+    }
+
+    @Test
+    void aConnectionThatLeaksLeavesTheReserveToTheOthers() throws Throwable {
+        Channel leaking = channel("app");
+        declareOrders(leaking);
+        Connection connection = leaking.getConnection();
+        reach(HeapLevel.FULL);
+
+        // Temporary queues that are deleted again do not add up.
+        repeat(100, () -> leaking.queueDelete(leaking.queueDeclare().getQueue()));
+        assertRefused("consumer", () -> repeat(1_000, () -> leaking.basicConsume("orders", (t, m) -> {}, t -> {})));
+        assertRefused("channel", () -> repeat(1_000, connection::createChannel));
+        work("app");
+
+        Channel declaring = channel("other");
+        assertRefused("queue", () -> repeat(1_000, declaring::queueDeclare));
+        work("app");
+    }
+
+    @Test
+    void aUserWhoLeaksConnectionsLeavesTheReserveToTheOthers() throws Exception {
+        reach(HeapLevel.FULL);
+
+        assertThatThrownBy(() -> repeat(100, () -> channel("app"))).hasStackTraceContaining("not enough memory");
+        work("other");
+        assertThat(new HeapProblem(server.running().node(), vhost -> true).cause())
+                .contains("connections in vhost '/' of user 'app'");
+        assertThat(new HeapProblem(server.running().node(), vhost -> false).cause())
+                .doesNotContain("vhost", "app");
+    }
+
+    @Test
+    void anExhaustedHeapAdmitsOnlyAdministrators() throws Exception {
+        reach(HeapLevel.EXHAUSTED);
+
+        assertRefused("connection", () -> channel("app"));
+        assertThat(channel("guest").isOpen()).isTrue();
+    }
+
+    @Test
+    void theFullestNodeCountsForAll() throws Exception {
+        reach(HeapLevel.NORMAL);
+        broker.heap().reportOthers(Map.of(NodeId.of(1, 2), HeapLevel.FULL));
+        assertRefused("exchange", () -> declareOrders(channel("app")));
+
+        broker.heap().reportOthers(Map.of());
+        declareOrders(channel("app"));
+    }
+
+    @Test
+    void anImportThatCannotFitIsRefusedWhole() {
+        reach(HeapLevel.HIGH);
+        List<Command> queues = IntStream.range(0, 400)
+                .<Command>mapToObj(i ->
+                        new Command.DeclareQueue("/", "q" + i, true, false, false, FieldTable.EMPTY, broker.operator()))
+                .toList();
+
+        assertThatThrownBy(() -> broker.commands().importAll(queues, "guest").join())
+                .hasMessageContainingAll("the 400 new objects", "-Xmx256m");
+        assertThat(broker.catalog().requireVhost("/").queues()).isEmpty();
+
+        broker.commands().importAll(queues.subList(0, 200), "guest").join();
+        reach(HeapLevel.EXHAUSTED);
+        broker.commands().importAll(queues.subList(0, 200), "guest").join();
+    }
+
+    @Test
+    void messagesGetOnlyWhatTheObjectsLeave() {
+        long watermark = broker.memory().limitBytes();
+
+        reach(HeapLevel.FULL);
+        assertThat(broker.memory().limitBytes()).isPositive().isLessThan(HEAP - HeapLevel.FULL.bytes(HEAP));
+
+        reach(HeapLevel.NORMAL);
+        assertThat(broker.memory().limitBytes()).isEqualTo(watermark);
+    }
+}

@@ -1,0 +1,154 @@
+package io.jumpmq.broker.heap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.heap.HeapEstimate.Sample;
+import org.junit.jupiter.api.Test;
+
+/** When the heap is measured, and which level follows. Sizes are in percent of the heap. */
+class HeapEstimateTest {
+    private static final long PERCENT = 10 << 20;
+    private static final int HOUR = 3_600;
+
+    private final HeapEstimate estimate = new HeapEstimate(100 * PERCENT, 0);
+    private long nowMillis;
+    private int measurements;
+    private HeapLevel level = HeapLevel.NORMAL;
+    private HeapLevel highest = HeapLevel.NORMAL;
+
+    private long objects = 1;
+    private long typical;
+    private long garbage;
+    private long burst;
+
+    private void look(long afterMillis) {
+        nowMillis += afterMillis;
+        Sample now = new Sample(nowMillis, (objects + burst + garbage) * PERCENT, typical * PERCENT, 0);
+        if (estimate.isDue(now)) {
+            measurements++;
+            now = new Sample(nowMillis, (objects + burst) * PERCENT, typical * PERCENT, 0);
+            estimate.measured(now);
+        }
+        level = estimate.usage(now).level();
+        highest = level.isAtLeast(highest) ? level : highest;
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            look(1_000);
+        }
+    }
+
+    /** Adds objects of their typical size, or removes some. */
+    private void growTo(long percent) {
+        while (objects != percent) {
+            long step = Long.signum(percent - objects);
+            objects += step;
+            typical += step;
+            look(10);
+        }
+    }
+
+    @Test
+    void aRoomyHeapIsNeverMeasured() {
+        growTo(40);
+        garbage = 20;
+        pass(HOUR);
+
+        assertThat(measurements).isZero();
+    }
+
+    @Test
+    void aFastLeakRaisesEachLevelOnTime() {
+        growTo(64);
+        assertThat(level).isEqualTo(HeapLevel.NORMAL);
+        growTo(65);
+        assertThat(level).isEqualTo(HeapLevel.HIGH);
+        growTo(83);
+        assertThat(level).isEqualTo(HeapLevel.HIGH);
+        growTo(84);
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+        growTo(89);
+        assertThat(level).isEqualTo(HeapLevel.EXHAUSTED);
+        assertThat(measurements).isEqualTo(3);
+    }
+
+    @Test
+    void garbageRaisesNoLevelAndCausesFewMeasurements() {
+        growTo(30);
+        garbage = 65;
+        pass(HOUR);
+
+        assertThat(highest).isEqualTo(HeapLevel.NORMAL);
+        assertThat(measurements).isBetween(1, 10);
+    }
+
+    @Test
+    void aHeapThatStaysFullIsMeasuredLessAndLess() {
+        growTo(84);
+        pass(HOUR);
+        measurements = 0;
+        pass(HOUR);
+
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+        assertThat(measurements).isEqualTo(2);
+    }
+
+    @Test
+    void aBurstRaisesNoLevel() {
+        growTo(55);
+        burst = 31;
+        pass(4);
+        burst = 0;
+        pass(60);
+
+        assertThat(measurements).isPositive();
+        assertThat(highest).isEqualTo(HeapLevel.NORMAL);
+    }
+
+    @Test
+    void growthThatNoObjectsExplainCountsOnceItHasLasted() {
+        objects = 85;
+        pass(15);
+
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+    }
+
+    @Test
+    void unusuallyLargeObjectsAreRefusedBeforeTheHeapRunsOut() {
+        while (!level.isAtLeast(HeapLevel.FULL)) {
+            objects += 4;
+            typical++;
+            look(10);
+        }
+
+        assertThat(objects).isLessThan(93);
+    }
+
+    @Test
+    void deletionsLowerTheLevelAtOnceAndALeakRaisesItAgain() {
+        growTo(84);
+        growTo(83);
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+        growTo(81);
+        assertThat(level).isEqualTo(HeapLevel.HIGH);
+        growTo(84);
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+        growTo(20);
+        assertThat(level).isEqualTo(HeapLevel.NORMAL);
+    }
+
+    @Test
+    void deletingAFewLargeObjectsLowersTheLevelWithinSeconds() {
+        typical = 2;
+        objects = 86;
+        pass(HOUR);
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+
+        typical = 1;
+        objects = 43;
+        pass(5);
+
+        assertThat(level).isEqualTo(HeapLevel.NORMAL);
+    }
+}
