@@ -1,13 +1,15 @@
 package io.jumpmq.broker.heap;
 
 import io.jumpmq.value.ReplyCode;
+import java.util.EnumMap;
+import java.util.Map;
 
 /** Counts one connection, with its channels, consumers and links, and asks the {@link HeapGuard} for more. Not thread-safe. */
 public final class ConnectionObjects {
     private final HeapGuard guard;
     private final UserObjects user;
     private final boolean isAdministrator;
-    private final int[] counts = new int[ObjectKind.values().length];
+    private final Map<ObjectKind, Integer> counts = new EnumMap<>(ObjectKind.class);
     private long typicalBytes;
     private boolean isClosed;
 
@@ -15,7 +17,7 @@ public final class ConnectionObjects {
         this.guard = guard;
         this.user = user;
         this.isAdministrator = isAdministrator;
-        this.counts[ObjectKind.CONNECTION.ordinal()] = 1;
+        counts.put(ObjectKind.CONNECTION, 1);
     }
 
     /**
@@ -30,7 +32,7 @@ public final class ConnectionObjects {
     /** Counts new objects, or ended ones if the number is negative. It has no effect after {@link #close}. */
     public void add(ObjectKind kind, int more) {
         if (!isClosed && more != 0) {
-            counts[kind.ordinal()] += more;
+            counts.merge(kind, more, Integer::sum);
             typicalBytes += more * kind.typicalBytes();
             user.add(kind, more);
             if (more > 0) {
@@ -43,7 +45,7 @@ public final class ConnectionObjects {
     public void close() {
         if (!isClosed) {
             for (ObjectKind kind : ObjectKind.values()) {
-                add(kind, -counts[kind.ordinal()]);
+                add(kind, -counts.getOrDefault(kind, 0));
             }
             isClosed = true;
             guard.forgetIfGone(user);
