@@ -19,7 +19,7 @@ public final class Message implements PublishedMessage {
      */
     public static final int OVERHEAD_BYTES = 160;
 
-    /** A smaller body counts once for each queue, because it would save too little for the cost of counting holders. */
+    /** A smaller body or header counts once for each queue, because it would save too little for the cost of counting holders. */
     private static final int MIN_SHARED_BYTES = 1 << 10;
 
     /** The G1 region size that the start script sets. An array larger than half of it takes whole regions. */
@@ -107,7 +107,7 @@ public final class Message implements PublishedMessage {
 
     /** The same message with another header. */
     public Message with(MessageHeader newHeader) {
-        return new Message(exchange, routingKey, newHeader, body, bodyBytes, sharedBody);
+        return new Message(exchange, routingKey, newHeader, body, bodyBytes, sharedWith(newHeader));
     }
 
     /**
@@ -116,7 +116,14 @@ public final class Message implements PublishedMessage {
      * @throws IllegalStateException if the body was released
      */
     public Message with(String newExchange, byte[] newRoutingKey, MessageHeader newHeader) {
-        return new Message(newExchange, newRoutingKey, newHeader, body(), bodyBytes, sharedBody);
+        return new Message(newExchange, newRoutingKey, newHeader, body(), bodyBytes, sharedWith(newHeader));
+    }
+
+    /** A shared body that includes a large header does not describe a message with another one. */
+    private @Nullable SharedBody sharedWith(MessageHeader newHeader) {
+        return sharedBody != null && sharedBody.includesHeader() && newHeader.encoded() != header.encoded()
+                ? null
+                : sharedBody;
     }
 
     /** The message to send to this many queues. If there are several, the node counts its body once for all. */
@@ -124,17 +131,14 @@ public final class Message implements PublishedMessage {
         return queues > 1 ? shared() : this;
     }
 
-    /** This message with a {@link #sharedBody}, unless its body is small. */
+    /** This message with a {@link #sharedBody}, unless its body and its header are small. A large header is shared with the body. */
     public Message shared() {
-        return sharedBody != null || body.length < MIN_SHARED_BYTES
-                ? this
-                : new Message(
-                        exchange,
-                        routingKey,
-                        header,
-                        body,
-                        bodyBytes,
-                        new SharedBody((long) bodyBytes + paddingBytes()));
+        int headerBytes = header.encoded().length < MIN_SHARED_BYTES ? 0 : header.encoded().length;
+        if (sharedBody != null || !hasBody() || (bodyBytes < MIN_SHARED_BYTES && headerBytes == 0)) {
+            return this;
+        }
+        SharedBody shared = new SharedBody((long) bodyBytes + paddingBytes() + headerBytes, headerBytes > 0);
+        return new Message(exchange, routingKey, header, body, bodyBytes, shared);
     }
 
     /** Null unless the body is in memory, and several queues may hold it. */

@@ -36,15 +36,22 @@ public final class SharedBody {
     }
 
     private final long bytes;
+    private final boolean includesHeader;
 
     /** The number of holders for each {@link Use}, in the two halves of one value. */
     private final AtomicLong holders = new AtomicLong();
 
-    SharedBody(long bytes) {
+    SharedBody(long bytes, boolean includesHeader) {
         this.bytes = bytes;
+        this.includesHeader = includesHeader;
     }
 
-    /** The memory that the body takes. */
+    /** Whether the message's header is large, and is counted with the body. */
+    boolean includesHeader() {
+        return includesHeader;
+    }
+
+    /** The memory that the body takes, with the header if that is large. */
     public long bytes() {
         return bytes;
     }

@@ -81,6 +81,24 @@ class SharedBodyTest {
         assertThat(alarmChanges).hasValue(0);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void largeHeadersCountOnceToo(boolean areDelivered) throws IOException {
+        ManyQueues test = new ManyQueues(LIMIT_BYTES, QUEUES);
+        String half = BODY.substring(BODY_BYTES / 2);
+        if (areDelivered) {
+            test.forEach(test::consume);
+        }
+
+        test.client.publish(1, FANOUT, "", SimulatedClient.PERSISTENT.with(FieldTable.of(Map.of("trace", half))), "x");
+        test.settle();
+
+        assertCountedOnce(test, half.length());
+        test.received.forEach(delivery -> test.send(new Method.BasicAck(delivery.tag(), false)));
+        test.forEach(queue -> test.send(new Method.QueuePurge(name(queue), false)));
+        assertThat(test.memory.heldBytes()).isZero();
+    }
+
     @Test
     void unsettledDeliveriesShareTheBodyToo() throws IOException {
         ManyQueues test = new ManyQueues(LIMIT_BYTES, QUEUES);
@@ -185,7 +203,8 @@ class SharedBodyTest {
             case 0, 1, 2, 3 -> {
                 MessageProperties properties =
                         random.nextBoolean() ? MessageProperties.NONE : SimulatedClient.PERSISTENT;
-                test.client.publish(1, FANOUT, "", properties, "x".repeat(1 << random.nextInt(9, 19)));
+                FieldTable headers = FieldTable.of(Map.of("trace", "x".repeat(1 << random.nextInt(8, 12))));
+                test.client.publish(1, FANOUT, "", properties.with(headers), "x".repeat(1 << random.nextInt(9, 19)));
             }
             case 4, 5, 6 -> test.send(new Method.BasicGet(queue, random.nextInt(4) == 0));
             case 7 -> test.send(new Method.BasicNack(0, true, random.nextBoolean()));
