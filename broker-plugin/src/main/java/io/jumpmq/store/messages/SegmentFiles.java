@@ -126,6 +126,11 @@ public final class SegmentFiles implements MessageSegments.Supply, AutoCloseable
         this.nanoTime = nanoTime;
     }
 
+    /** The usual size of a segment's file. */
+    public long segmentBytes() {
+        return segmentBytes;
+    }
+
     @Override
     public synchronized Disk.File take(long number, long size) throws IOException {
         assert number > lastTaken : "segment " + number + " is taken after segment " + lastTaken;

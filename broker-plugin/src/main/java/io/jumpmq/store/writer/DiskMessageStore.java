@@ -89,8 +89,9 @@ public final class DiskMessageStore implements MessageStore {
                 new ReplicaScan(queues, context.reading(), context.nanoTime().getAsLong());
         this.maintenance = new StoreMaintenance(context, queues, scan, options.diskFreeLimitBytes);
         this.flusher = new StoreFlusher(context, options.flushEvery, queues, unflushedBytes, stopped::countDown);
-        Supplier<WriteRound> rounds = () -> new WriteRound(segments, deferred, queues, counters);
-        this.writer = new StoreWriter(context, rounds, deferred, flusher, maintenance);
+        PostponedCopies postponed = new PostponedCopies(context.files().segmentBytes());
+        Supplier<WriteRound> rounds = () -> new WriteRound(segments, deferred, postponed, queues, counters);
+        this.writer = new StoreWriter(context, rounds, deferred, postponed, flusher, maintenance);
     }
 
     private void ask(WriteRound.Request request) {
@@ -159,7 +160,7 @@ public final class DiskMessageStore implements MessageStore {
 
     @Override
     public void whenFlushed(Loop loop, Runnable action) {
-        batcher(loop).whenFlushed(action);
+        batcher(loop).whenFlushed(null, action);
     }
 
     @Override

@@ -92,28 +92,31 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void load(long from, Priorities priorities, int maxMessages, int maxBytes, int ticket) {
-        outbox.add(round ->
-                round.read(reader.thread(), reader.load(this, from, priorities, maxMessages, maxBytes, ticket)));
+        outbox.add(
+                this,
+                round -> round.read(
+                        reader.thread(), reader.load(this, from, priorities, maxMessages, maxBytes, ticket)));
     }
 
     @Override
     public void load(long[] positions, int maxBytes, int ticket) {
-        outbox.add(round -> round.read(reader.thread(), reader.load(this, positions, maxBytes, ticket)));
+        outbox.add(this, round -> round.read(reader.thread(), reader.load(this, positions, maxBytes, ticket)));
     }
 
     @Override
     public void saveTable(byte[] table) {
-        outbox.add(round -> round.saveTable(this, table));
+        outbox.add(this, round -> round.saveTable(this, table));
     }
 
     @Override
     public void read(long from, int maxMessages, int maxBytes, Receiver<Loaded> receiver) {
-        outbox.add(round -> round.read(reader.thread(), reader.read(this, from, maxMessages, maxBytes, receiver)));
+        outbox.add(
+                this, round -> round.read(reader.thread(), reader.read(this, from, maxMessages, maxBytes, receiver)));
     }
 
     @Override
     public void whenSafe(Runnable action) {
-        outbox.whenFlushed(action);
+        outbox.whenFlushed(this, action);
     }
 
     @Override
@@ -138,7 +141,7 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void ifDeferred(Runnable action) {
-        outbox.add(round -> {
+        outbox.add(this, round -> {
             if (round.hasDeferred(this)) {
                 loop().submit(Runnable::run, action);
             }
@@ -147,12 +150,12 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void dropDeferred() {
-        outbox.add(round -> round.dropDeferred(this));
+        outbox.add(this, round -> round.dropDeferred(this));
     }
 
     @Override
     public void inventory(Receiver<Inventory> receiver) {
-        outbox.add(round -> {
+        outbox.add(this, round -> {
             isReplica = true;
             round.read(reader.thread(), reader.inventory(this, receiver));
         });
@@ -160,6 +163,6 @@ final class QueueLog implements ReplicaLog {
 
     @Override
     public void recover(QueueSettings settings, Receiver<Recovered> receiver) {
-        outbox.add(round -> round.read(reader.thread(), reader.recover(this, settings, 0, receiver)));
+        outbox.add(this, round -> round.read(reader.thread(), reader.recover(this, settings, 0, receiver)));
     }
 }

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * <p><b>States.</b> An operation passes through these states:
  *
  * <ol>
- *   <li><i>Posted:</i> it is in the {@link #mailbox}.
+ *   <li><i>Posted:</i> it is in the {@link #mailbox}. If it is part of a large fan-out, it then waits in {@link
+ *       PostponedCopies}.
  *   <li><i>Collected:</i> the current {@link WriteRound} has applied it to the index. A round that nobody waits for
  *       may stay open for further operations. A message for which the disk has no space waits in
  *       {@link DeferredMessages} instead, and joins a later round.
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Threads.</b> Once the store has started, only this thread appends to {@link MessageSegments}, changes its index
  * or runs {@link StoreMaintenance#run}. Other threads touch only the mailbox, {@link #rest} and
- * {@link #hasFinishedRound}. The mailbox keeps the order of each event loop's operations.
+ * {@link #hasFinishedRound}. The operations of each queue are applied in their order.
  *
  * <p><b>Races.</b>
  *
@@ -53,6 +54,7 @@ final class StoreWriter implements WatchedThread {
     private static final int MAILBOX_CHUNK = 1024;
     private static final long IDLE_MILLIS = 500;
     private static final long STALLED_MILLIS = 5;
+    private static final long PORTION_MILLIS = 1;
 
     /** The most bytes in one round, so that reads and flushes, which start after a round, are not delayed for long. */
     private static final long ROUND_BYTES = 4 << 20;
@@ -83,6 +85,7 @@ final class StoreWriter implements WatchedThread {
 
     private final WriterContext context;
     private final DeferredMessages deferred;
+    private final PostponedCopies postponed;
     private final Supplier<WriteRound> rounds;
     private final StoreFlusher flusher;
     private final StoreMaintenance maintenance;
@@ -135,12 +138,14 @@ final class StoreWriter implements WatchedThread {
             WriterContext context,
             Supplier<WriteRound> rounds,
             DeferredMessages deferred,
+            PostponedCopies postponed,
             StoreFlusher flusher,
             StoreMaintenance maintenance) {
         this.context = context;
         this.rounds = rounds;
         this.round = rounds.get();
         this.deferred = deferred;
+        this.postponed = postponed;
         this.flusher = flusher;
         this.maintenance = maintenance;
     }
@@ -233,7 +238,7 @@ final class StoreWriter implements WatchedThread {
         long millis = !deferred.isEmpty() ? STALLED_MILLIS : isShort ? LAZY_MILLIS : IDLE_MILLIS;
         rest.set(isShort ? Rest.SHORT : Rest.LONG);
         if (mailbox.isEmpty() && !context.failure().isThere()) {
-            context.parking().park(TimeUnit.MILLISECONDS.toNanos(millis));
+            context.parking().park(TimeUnit.MILLISECONDS.toNanos(postponed.isEmpty() ? millis : PORTION_MILLIS));
         }
         rest.set(Rest.NONE);
         if (Thread.currentThread().isInterrupted()) {
@@ -246,13 +251,16 @@ final class StoreWriter implements WatchedThread {
         long bytesBefore = round.bytes();
         round.resumeDeferred(ROUND_BYTES);
         Object next = mailbox.poll();
-        if (next == null && round.bytes() == bytesBefore) {
+        boolean isPortionDue = postponed.isPortionDue();
+        if (next == null && round.bytes() == bytesBefore && !isPortionDue) {
             return idle();
         }
         Stop stop = takeAll(next);
         if (stop != null) {
             end(stop);
             return Next.STOP;
+        } else if (isPortionDue) {
+            round.takePortion();
         }
         if (round.isAwaited()) {
             coalescing.found(loops, round.operations());
@@ -317,6 +325,9 @@ final class StoreWriter implements WatchedThread {
     }
 
     private void end(Stop stop) throws IOException {
+        while (!postponed.isEmpty()) {
+            round.takePortion();
+        }
         round.stop();
         context.journal().noteFlushed(); // No message may be flushed before its queue's declaration.
         if (!context.segments().stop(stop.seen)) {

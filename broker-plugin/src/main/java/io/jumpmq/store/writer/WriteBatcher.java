@@ -35,13 +35,14 @@ final class WriteBatcher {
         open().add(kind, log, null, one, two);
     }
 
-    void add(WriteRound.Request request) {
-        open().add(WriteBatch.REQUEST, null, request, 0, 0);
+    /** Adds a request that must follow the earlier operations of one queue, or of all the loop's queues if that is null. */
+    void add(@Nullable QueueLog log, WriteRound.Request request) {
+        open().add(WriteBatch.REQUEST, log, request, 0, 0);
     }
 
-    /** Runs an action on the loop once all of the loop's earlier operations are flushed. */
-    void whenFlushed(Runnable action) {
-        add(round -> round.whenFlushed(() -> loop.submit(Runnable::run, action)));
+    /** Runs an action on the loop once the earlier operations of one queue are flushed, or of all if that is null. */
+    void whenFlushed(@Nullable QueueLog log, Runnable action) {
+        add(log, round -> round.whenFlushed(() -> loop.submit(Runnable::run, action)));
     }
 
     private WriteBatch open() {

@@ -8,6 +8,7 @@ import io.jumpmq.store.messages.MessageSegments.Commit;
 import io.jumpmq.store.writer.DeferredMessages.Barrier;
 import io.jumpmq.store.writer.DeferredMessages.Deferred;
 import io.jumpmq.store.writer.DeferredMessages.Reached;
+import io.jumpmq.store.writer.PostponedCopies.Operation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A write round: the operations from all event loops that the writing thread collects and then writes together. It
- * appends them to the segments, or defers them on a full disk. Only the writing thread uses it.
+ * appends them to the segments, or defers them on a full disk. It leaves most of a large fan-out to later rounds. Only the writing thread uses it.
  */
 final class WriteRound {
     private final MessageSegments segments;
     private final DeferredMessages deferred;
+    private final PostponedCopies postponed;
     private final OpenQueues queues;
     private final StoreCounters counters;
 
@@ -40,9 +42,15 @@ final class WriteRound {
         void run(WriteRound round) throws IOException;
     }
 
-    WriteRound(MessageSegments segments, DeferredMessages deferred, OpenQueues queues, StoreCounters counters) {
+    WriteRound(
+            MessageSegments segments,
+            DeferredMessages deferred,
+            PostponedCopies postponed,
+            OpenQueues queues,
+            StoreCounters counters) {
         this.segments = segments;
         this.deferred = deferred;
+        this.postponed = postponed;
         this.queues = queues;
         this.counters = counters;
     }
@@ -52,9 +60,9 @@ final class WriteRound {
         return bytes;
     }
 
-    /** Whether a confirm, a catalog change, a replica or a read waits for this round. */
+    /** Whether a confirm, a catalog change, a replica, a read or the next portion of a fan-out waits for this round. */
     boolean isAwaited() {
-        return journal || !logs.isEmpty() || !flushed.isEmpty() || !loads.isEmpty();
+        return !recorded.isEmpty() || !logs.isEmpty() || !flushed.isEmpty() || !loads.isEmpty();
     }
 
     /** The number of messages and requests in the round. */
@@ -64,7 +72,7 @@ final class WriteRound {
 
     /** Whether the flusher needs this round's result. */
     boolean hasResult() {
-        return journal || last || bytes > 0 || !logs.isEmpty() || !flushed.isEmpty();
+        return !recorded.isEmpty() || last || bytes > 0 || !logs.isEmpty() || !flushed.isEmpty();
     }
 
     /** The actions that start reads. */
@@ -174,18 +182,48 @@ final class WriteRound {
         return true;
     }
 
+    /** Applies a batch. The copies of shared messages beyond its first portion join the {@link PostponedCopies}. */
     void take(WriteBatch work) throws IOException {
         bytes += work.bytes;
+        long copiedBytes = 0;
         for (int i = 0; i < work.size; i++) {
             Object thing = work.things[i];
             QueueLog log = work.logs[i];
-            if (log == null) {
-                ((Request) Objects.requireNonNull(thing)).run(this);
-            } else if (thing != null) {
-                write(work.kinds[i], log, (Stored) thing);
+            boolean isCopy = thing instanceof Stored stored && stored.message().sharedBody() != null;
+            if (postponed.holdsBack(log) || (isCopy && copiedBytes >= postponed.portionBytes())) {
+                postponed.add(new Operation(work.kinds[i], log, thing, work.first[i], work.second[i]));
+                bytes -= footprintOf(thing);
             } else {
-                change(work.kinds[i], log, work.first[i], work.second[i]);
+                copiedBytes += isCopy ? footprintOf(thing) : 0;
+                apply(work.kinds[i], log, thing, work.first[i], work.second[i]);
             }
+        }
+    }
+
+    /** Applies the next portion of the {@link PostponedCopies}. */
+    void takePortion() throws IOException {
+        recorded.add(postponed.beginPortion());
+        long takenBytes = 0;
+        while (!postponed.isEmpty() && takenBytes < postponed.portionBytes()) {
+            Operation next = postponed.removeFirst();
+            takenBytes += footprintOf(next.thing());
+            bytes += footprintOf(next.thing());
+            apply(next.kind(), next.log(), next.thing(), next.first(), next.second());
+        }
+    }
+
+    private static int footprintOf(@Nullable Object thing) {
+        return thing instanceof Stored stored ? stored.message().footprint() : 0;
+    }
+
+    private void apply(byte kind, @Nullable QueueLog log, @Nullable Object thing, long first, long second)
+            throws IOException {
+        if (kind == WriteBatch.REQUEST) {
+            ((Request) Objects.requireNonNull(thing)).run(this);
+        } else if (thing != null) {
+            write(kind, Objects.requireNonNull(log), (Stored) thing);
+        } else {
+            change(kind, Objects.requireNonNull(log), first, second);
         }
     }
 

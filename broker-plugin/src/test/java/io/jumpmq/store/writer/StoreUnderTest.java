@@ -176,6 +176,11 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
             this.log = messages.open(id, owner, this);
         }
 
+        /** For a turn that uses several queues. */
+        ReplicaLog log() {
+            return log;
+        }
+
         void call(Consumer<ReplicaLog> operations) {
             owner.run(() -> operations.accept(log));
         }
