@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.security.TopicPermission;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
@@ -90,6 +91,30 @@ class RequestLimitsTest {
         client.bind("q", "x0", "dying", NONE).send().broker.advance(2_000);
 
         assertThat(client.ready("q")).isEqualTo(5);
+    }
+
+    @Test
+    void deadLettersWithLargeHeadersLeaveInSeveralTurns() {
+        client.queue("dead", NONE)
+                .queue("dying", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+        for (int i = 0; i < 10; i++) {
+            client.publish("", "dying", Map.of("trace", "x".repeat(60_000)));
+            client.add(new Method.BasicGet("dying", false));
+        }
+        client.send();
+        QueuePort dead = client.broker.vhost().requireQueue("dead").port();
+
+        client.connection.receiveUnsettled(
+                client.add(new Method.BasicNack(10, true, false)).take());
+
+        long arrived = 0;
+        do {
+            assertThat(dead.figures().ready() - arrived)
+                    .as("dead letters of one turn")
+                    .isLessThanOrEqualTo(2);
+            arrived = dead.figures().ready();
+        } while (client.broker.step());
+        assertThat(arrived).isEqualTo(10);
     }
 
     @Test
