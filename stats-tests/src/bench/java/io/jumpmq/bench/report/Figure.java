@@ -10,6 +10,7 @@ public enum Figure {
     RATE_OUT("out, per second", true),
     DELETIONS("deleted per second", true),
     DEVICE_BYTES("bytes from the device", false),
+    WRITTEN("written to disk, MB", false),
     MEDIAN_LATENCY("median latency, µs", false),
     P99_LATENCY("p99 latency, µs", false),
     MEDIAN_CONFIRM("median confirm, µs", false),

@@ -30,10 +30,15 @@ final class CostlyRequests {
         void run() throws Exception;
     }
 
+    interface Measurement {
+        Map<Figure, Double> run(Broker broker, Channel channel) throws Exception;
+    }
+
     private CostlyRequests() {}
 
     static void measure(Recorder recorder) throws IOException, InterruptedException {
-        List<Titled> workloads = Stream.of(CostlyRouting.cases(), CostlyBacklogs.cases(), CostlyDefinitions.cases())
+        List<Titled> workloads = Stream.of(
+                        CostlyRouting.cases(), CostlyBacklogs.cases(), CostlyDefinitions.cases(), CostlyFanouts.cases())
                 .flatMap(List::stream)
                 .toList();
         Titled warmUp = titled("Warm-up: 100,000 ordinary messages", (broker, channel) -> {
@@ -45,11 +50,16 @@ final class CostlyRequests {
     }
 
     static Titled titled(String title, Case costly) {
+        return inEmptyVhost(title, (broker, channel) -> measure(broker.node(1), costly.prepare(broker, channel)));
+    }
+
+    /** Runs a measurement in the default virtual host, and empties that afterwards. */
+    static Titled inEmptyVhost(String title, Measurement measurement) {
         return new Titled(title, broker -> {
             Node node = broker.node(1);
             Await.until("the quiet virtual host", () -> addsQuietVhost(node));
             try (Connection connection = node.connect()) {
-                return measure(node, costly.prepare(broker, connection.createChannel()));
+                return measurement.run(broker, connection.createChannel());
             } finally {
                 node.send("DELETE", "/api/vhosts/%2F", "");
                 node.send("PUT", "/api/vhosts/%2F", "{}");

@@ -76,11 +76,7 @@ final class CostlyRouting {
     }
 
     private static Request fanout(Channel channel) throws IOException {
-        for (int i = 0; i < 1_000; i++) {
-            channel.queueDeclareNoWait("q" + i, true, false, false, Map.of());
-            channel.queueBindNoWait("q" + i, "amq.fanout", "", Map.of());
-        }
-        channel.queueDeclarePassive("q0");
+        CostlyFanouts.bindQueues(channel, 1_000);
         return () -> publish(channel, "amq.fanout", "", Map.of(), 300);
     }
 

@@ -160,6 +160,11 @@ public final class Node {
         return sumOf("io", "read_bytes:");
     }
 
+    /** The bytes that it has written to files on storage devices. Files in memory, as on tmpfs, do not count. */
+    long writtenBytes() throws IOException {
+        return sumOf("io", "write_bytes:");
+    }
+
     public long residentKilobytes() throws IOException {
         return sumOf("status", "VmRSS:");
     }
