@@ -9,7 +9,7 @@
 #     quorum        three nodes beside RabbitMQ
 #     backlog       the queue type elastic beside a plain quorum queue, on three nodes
 #     cold          a backlog that is larger than the page cache, beside RabbitMQ; TMPDIR must be on a disk
-#     costly        a quiet queue beside the costliest requests, beside RabbitMQ
+#     costly        a quiet queue beside the costliest requests, beside RabbitMQ; TMPDIR must be on a disk
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     queues        thousands of queues on three nodes, beside RabbitMQ
 #     connections   thousands of connections, beside RabbitMQ
