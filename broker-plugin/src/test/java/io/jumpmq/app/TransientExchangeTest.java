@@ -147,6 +147,69 @@ class TransientExchangeTest {
     }
 
     @Test
+    void otherFlagsKeepThePinsAndMakeNobodyTheAuthorOfAWeight() throws Exception {
+        startWithRing(Map.of());
+        api.put("rings/%2F/ring/weights", "{\"weights\":{\"b\":2},\"pin\":true}")
+                .expect(200);
+        String digest = digest("ring");
+        Channel channel = restart();
+
+        channel.exchangeDeclare("ring", RING, true);
+        channel.queueBind("b", "ring", "5");
+        assertThat(digest("ring")).isEqualTo(digest);
+        channel.queueBind("c", "ring", "7");
+
+        assertThat(api.get("rings/%2F/ring").json().path("warnings")).isEmpty();
+    }
+
+    @Test
+    void aDestinationOfAnotherTypeMakesNobodyTheAuthorOfItsWeight() throws Exception {
+        Channel channel = restart();
+        channel.exchangeDeclare("outer", RING, true);
+        for (String shard : List.of("first", "second", "third")) {
+            channel.exchangeDeclare(shard, "fanout");
+            channel.exchangeBind(shard, "outer", "5");
+        }
+        String digest = digest("outer");
+        channel = restart();
+
+        channel.exchangeDeclare("first", "topic");
+        assertThat(digest("outer")).isEqualTo(digest);
+        channel.exchangeBind("first", "outer", "7");
+
+        assertThat(api.get("rings/%2F/outer").json().path("warnings").findValuesAsText("kind"))
+                .doesNotContain("weight_undone");
+    }
+
+    @Test
+    void otherFlagsKeepTheExchangeInFrontAndThePendingMessages() throws Exception {
+        Map<String, Object> delayed = Map.of("x-delayed-type", "fanout");
+        Channel channel = restart();
+        channel.exchangeDeclare("later", "x-delayed-message", false, false, delayed);
+        channel.exchangeDeclare("front", "fanout", true, true, null);
+        channel.exchangeBind("later", "front", "");
+        channel.confirmSelect();
+        channel.basicPublish(
+                "later",
+                "",
+                new AMQP.BasicProperties.Builder()
+                        .deliveryMode(2)
+                        .headers(Map.of("x-delay", 3_600_000))
+                        .build(),
+                new byte[0]);
+        channel.waitForConfirmsOrDie();
+
+        restart().exchangeDeclare("later", "x-delayed-message", true, false, delayed);
+
+        api.get("exchanges/%2F/front").expect(200);
+        assertThat(api.get("exchanges/%2F/later")
+                        .json()
+                        .path("messages_delayed")
+                        .asInt())
+                .isEqualTo(1);
+    }
+
+    @Test
     void anotherTypeBeginsWithoutItsOwnBindingsAlsoInAPipeline() throws Exception {
         startWithRing(Map.of());
         Channel channel = restart();
@@ -217,6 +280,24 @@ class TransientExchangeTest {
         channel.waitForConfirmsOrDie();
 
         assertRefused(() -> channel.exchangeDeclare("later", "fanout"), "inequivalent arg 'type'");
+    }
+
+    @Test
+    void aSkippedFileReplacesNoExchange() throws Exception {
+        Path file = Files.writeString(folder.resolve("definitions.json"), """
+                {"exchanges": [{"vhost": "/", "name": "ring", "type": "direct", "durable": false}]}
+                """);
+        String[] settings = {"load_definitions = " + file, "definitions.skip_if_unchanged = true"};
+        Channel channel = restart(settings);
+        channel.exchangeDelete("ring");
+        channel.exchangeDeclare("ring", RING);
+        channel.queueDeclare("a", true, false, false, null);
+        channel.queueBind("a", "ring", "5");
+        String digest = digest("ring");
+
+        restart(settings);
+
+        assertThat(digest("ring")).isEqualTo(digest);
     }
 
     @Test

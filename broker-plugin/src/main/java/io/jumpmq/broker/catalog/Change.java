@@ -94,6 +94,14 @@ public sealed interface Change {
         }
     }
 
+    /** An exchange got other flags, or other arguments that do not select a message's destinations. It keeps all else. */
+    record ExchangeRedeclared(ExchangeDeclared declared) implements Change {
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.exchangeRedeclared(this);
+        }
+    }
+
     record ExchangeDeleted(String vhost, String name) implements Shrinking {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -732,6 +740,8 @@ public sealed interface Change {
     /** Has a method for each kind of change, so that the compiler finds a missing case. */
     interface Visitor<R> {
         R exchangeDeclared(ExchangeDeclared change);
+
+        R exchangeRedeclared(ExchangeRedeclared change);
 
         R exchangeDeleted(ExchangeDeleted change);
 

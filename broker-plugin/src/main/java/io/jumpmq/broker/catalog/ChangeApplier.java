@@ -62,6 +62,13 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     }
 
     @Override
+    public Boolean exchangeRedeclared(Change.ExchangeRedeclared change) {
+        Change.ExchangeDeclared declared = change.declared();
+        vhost(declared.vhost(), change).requireExchange(declared.name()).redeclare(declared);
+        return true;
+    }
+
+    @Override
     public Boolean exchangeDeleted(Change.ExchangeDeleted deleted) {
         vhost(deleted.vhost(), deleted).exchanges.remove(deleted.name());
         vhost(deleted.vhost(), deleted).ringWaits().exchangeDeleted(deleted.name());

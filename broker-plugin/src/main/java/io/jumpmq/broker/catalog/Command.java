@@ -76,6 +76,22 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * Declares an exchange, or gives an existing transient one of that type the declaration's flags and {@linkplain
+     * ExchangeRecord#redeclaredBy settings}. Only the {@link LeftoverExchanges} get this command.
+     */
+    record RedeclareExchange(DeclareExchange declaration) implements InVirtualHost {
+        @Override
+        public String vhost() {
+            return declaration.vhost();
+        }
+
+        @Override
+        public <R> R accept(Visitor<R> visitor) {
+            return visitor.redeclareExchange(this);
+        }
+    }
+
     record DeleteExchange(String vhost, String name, boolean ifUnused) implements InVirtualHost {
         @Override
         public <R> R accept(Visitor<R> visitor) {
@@ -813,6 +829,8 @@ public sealed interface Command {
     /** Has a method for each kind of command, so that the compiler finds a missing case. */
     interface Visitor<R> {
         R declareExchange(DeclareExchange command);
+
+        R redeclareExchange(RedeclareExchange command);
 
         R deleteExchange(DeleteExchange command);
 

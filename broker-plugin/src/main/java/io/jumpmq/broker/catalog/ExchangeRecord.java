@@ -14,13 +14,20 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An exchange's entry in the catalog. */
 public final class ExchangeRecord implements Destination {
-    private final Change.ExchangeDeclared declared;
+    /** The arguments that do not select a message's destinations among the bindings. */
+    static final List<String> SETTINGS = Stream.concat(
+                    Stream.of("alternate-exchange"), RingSettings.KEYS.stream().map(RingSettings::argument))
+            .toList();
+
+    private volatile Change.ExchangeDeclared declared;
     private final Router router;
     private final boolean isDelayed;
     private final String routingType;
@@ -59,6 +66,31 @@ public final class ExchangeRecord implements Destination {
         retireAfterMillis = retireAfterMillis(newPolicy);
         String argument = declared.arguments().text("alternate-exchange");
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;
+    }
+
+    void redeclare(Change.ExchangeDeclared next) {
+        declared = next;
+        adopt(policy);
+    }
+
+    /** The changes that give it a declaration's flags and {@link #SETTINGS}. Its router was built from the other arguments, so they stay. */
+    public List<Change> redeclaredBy(Command.DeclareExchange declare) {
+        FieldTable arguments = arguments();
+        for (String name : SETTINGS) {
+            Object value = declare.arguments().get(name);
+            arguments = value == null ? arguments.without(name) : arguments.with(name, value);
+        }
+        Change.ExchangeDeclared next = new Change.ExchangeDeclared(
+                vhost(),
+                name(),
+                type(),
+                declare.durable(),
+                declare.autoDelete(),
+                declare.internal(),
+                arguments,
+                home(),
+                declared.seeded());
+        return next.equals(declared) ? List.of() : List.of(new Change.ExchangeRedeclared(next));
     }
 
     public EffectivePolicy policy() {

@@ -1,6 +1,5 @@
 package io.jumpmq.broker.catalog;
 
-import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
@@ -19,21 +18,17 @@ import org.jspecify.annotations.Nullable;
  * The transient exchanges that a single node has kept through its restart, and that no client has declared since.
  *
  * <p>AMQP lets a program expect that such an exchange is gone, so the first declaration may differ from it. That
- * declaration then replaces it, and keeps its bindings and its ring unless it routes in another way. Later declarations
- * must match, as usual.
+ * declaration then changes it in place, or replaces it if it routes in another way. Later declarations must match, as
+ * usual.
  *
  * <p>All declarations pass through this node, so the set needs no record in the catalog. The catalog's loop changes it,
  * and any thread may call {@link #contains}.
  */
 public final class LeftoverExchanges {
-    private static final String ALTERNATE = "alternate-exchange";
-
-    /** The arguments of a ring that do not select a key's destination. */
-    private static final List<String> RING_SETTINGS =
-            RingSettings.KEYS.stream().map(RingSettings::argument).toList();
-
     private final Catalog catalog;
-    private final Set<ExchangeRecord> undeclared = ConcurrentHashMap.newKeySet();
+
+    /** Their declarations, so that an exchange leaves this set by any change of its own. */
+    private final Set<Change.ExchangeDeclared> undeclared = ConcurrentHashMap.newKeySet();
 
     public LeftoverExchanges(Catalog catalog) {
         this.catalog = catalog;
@@ -45,6 +40,7 @@ public final class LeftoverExchanges {
             catalog.vhosts().stream()
                     .flatMap(vhost -> vhost.exchanges().stream())
                     .filter(exchange -> !exchange.durable() && !exchange.home().equals(now))
+                    .map(ExchangeRecord::declared)
                     .forEach(undeclared::add);
         }
     }
@@ -61,7 +57,7 @@ public final class LeftoverExchanges {
     private @Nullable ExchangeRecord find(Command.DeclareExchange declare) {
         VirtualHost vhost = catalog.vhost(declare.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(declare.name());
-        return exchange != null && undeclared.contains(exchange) && isOnlyNode() ? exchange : null;
+        return exchange != null && undeclared.contains(exchange.declared()) && isOnlyNode() ? exchange : null;
     }
 
     /**
@@ -72,25 +68,22 @@ public final class LeftoverExchanges {
         ExchangeRecord leftover = find(declare);
         if (leftover == null) {
             return List.of(declare);
-        } else if (matches(declare, leftover) || holdsNewMessages(leftover)) {
-            undeclared.remove(leftover);
+        }
+        boolean routesAlike = routesAlike(declare, leftover);
+        if (matches(declare, leftover) || (!routesAlike && holdsNewMessages(leftover))) {
+            undeclared.remove(leftover.declared());
             return List.of(declare);
+        } else if (routesAlike) {
+            return List.of(new Command.RedeclareExchange(declare));
         }
         List<Command> commands = new ArrayList<>();
         commands.add(new Command.DeleteExchange(declare.vhost(), declare.name(), false));
         commands.add(declare);
-        if (routesAlike(declare, leftover)) {
-            rebind(leftover, leftover.bindings.stream(), declare, commands);
-        }
         leftover.incoming.stream()
                 .map(SourcedBinding::source)
                 .distinct()
                 .filter(source -> source != leftover && !goesWith(source, leftover))
-                .forEach(source -> rebind(
-                        source,
-                        source.bindings.stream().filter(one -> one.destination() == leftover),
-                        declare,
-                        commands));
+                .forEach(source -> rebind(source, leftover, declare.connection(), commands));
         return commands;
     }
 
@@ -106,12 +99,14 @@ public final class LeftoverExchanges {
                 && declare.autoDelete() == exchange.autoDelete()
                 && declare.internal() == exchange.internal()
                 && hasSameArguments(
-                        declare, exchange, name -> !declare.arguments().has(name) && !name.equals(ALTERNATE));
+                        declare,
+                        exchange,
+                        name -> !declare.arguments().has(name) && !name.equals("alternate-exchange"));
     }
 
     private static boolean routesAlike(Command.DeclareExchange declare, ExchangeRecord exchange) {
         return declare.type().equals(exchange.type())
-                && hasSameArguments(declare, exchange, name -> RING_SETTINGS.contains(name) || name.equals(ALTERNATE));
+                && hasSameArguments(declare, exchange, ExchangeRecord.SETTINGS::contains);
     }
 
     /** An argument without effect is never a difference, because the clients of one exchange may disagree about it. */
@@ -135,26 +130,25 @@ public final class LeftoverExchanges {
         return source.autoDelete() && source.bindings.stream().allMatch(one -> one.destination() == deleted);
     }
 
-    /** Adds the commands that restore bindings. A ring is restored first, so that the binds move no key. */
+    /**
+     * Adds the commands that restore a source's bindings to the replaced exchange. A ring's layout is restored after the
+     * binds, when that changes no weight, because the client would otherwise count as the weight's author.
+     */
     private static void rebind(
-            ExchangeRecord source,
-            Stream<BindingRecord> bindings,
-            Command.DeclareExchange declare,
-            List<Command> commands) {
-        if (source.router() instanceof ConsistentHashRouter ring && !source.bindings.isEmpty()) {
+            ExchangeRecord source, ExchangeRecord replaced, ConnectionId connection, List<Command> commands) {
+        source.bindings.stream()
+                .filter(binding -> binding.destination() == replaced)
+                .forEach(binding -> commands.add(new Command.Bind(
+                        source.vhost(),
+                        source.name(),
+                        DestinationKind.EXCHANGE,
+                        replaced.name(),
+                        binding.key(),
+                        binding.table(),
+                        connection)));
+        if (source.router() instanceof ConsistentHashRouter ring) {
             commands.add(new Command.RestoreRing(
                     source.vhost(), source.name(), Rings.array(ring.state()), OptionalLong.empty()));
         }
-        bindings.forEach(binding -> {
-            ConnectionId owner = binding.destination() instanceof QueueRecord queue ? queue.owner() : null;
-            commands.add(new Command.Bind(
-                    source.vhost(),
-                    source.name(),
-                    DestinationKind.of(binding.destination()),
-                    binding.destination().name(),
-                    binding.key(),
-                    binding.table(),
-                    owner == null ? declare.connection() : owner));
-        });
     }
 }

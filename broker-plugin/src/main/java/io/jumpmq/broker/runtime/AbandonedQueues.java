@@ -87,6 +87,9 @@ public final class AbandonedQueues {
         Stream<ExchangeRecord> affected;
         if (change instanceof Change.ExchangeDeclared declared) {
             affected = vhost(declared.vhost()).map(vhost -> vhost.requireExchange(declared.name()));
+        } else if (change instanceof Change.ExchangeRedeclared again) {
+            applied(again.declared());
+            return;
         } else if (change instanceof Change.PolicySet set) {
             affected = vhost(set.vhost()).flatMap(vhost -> vhost.exchangesInOrder().stream());
         } else if (change instanceof Change.PolicyDeleted deleted) {

@@ -49,6 +49,7 @@ final class RouteChanges {
         } else if (change instanceof Change.QueueDeclared || change instanceof Change.QueueDeleted) {
             slots.set(slot(VirtualHost.DEFAULT_EXCHANGE));
         } else if (change instanceof Change.ExchangeDeleted
+                || change instanceof Change.ExchangeRedeclared
                 || change instanceof Change.PolicySet
                 || change instanceof Change.PolicyDeleted) {
             slots.set(0, SLOTS); // Any exchange may have gained or lost its alternate exchange.

@@ -97,7 +97,7 @@ final class ExchangeImport {
     /** The rest of the import is then compared with the exchange that the file wants, as if the restart had deleted the old one. */
     private void replaceLeftover(Command.DeclareExchange given) {
         CatalogActor commands = plan.node().broker().commands();
-        if (commands.declaresLeftover(given)) {
+        if (plan.applies() && commands.declaresLeftover(given)) {
             try {
                 commands.administer(List.of(given), plan.isStartup() ? Authors.STARTUP : "")
                         .join();

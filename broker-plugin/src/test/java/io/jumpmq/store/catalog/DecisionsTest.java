@@ -745,7 +745,7 @@ class DecisionsTest {
                     String type = name.startsWith("ch") || name.equals("rabbit")
                             ? "x-consistent-hash"
                             : any(List.of("fanout", "topic", "headers", "direct", "none"));
-                    yield new Command.DeclareExchange(
+                    Command.DeclareExchange declare = new Command.DeclareExchange(
                             vhost(),
                             name,
                             type,
@@ -755,6 +755,7 @@ class DecisionsTest {
                             arguments(List.of("alternate-exchange", "hash-header", "hash-property", "hash-algorithm"))
                                     .with("x-ordered", random.nextBoolean()),
                             connection());
+                    yield declare.internal() ? new Command.RedeclareExchange(declare) : declare;
                 }
                 case 10 -> new Command.DeleteExchange(vhost(), exchange(), random.nextBoolean());
                 case 13 ->

@@ -185,6 +185,7 @@ public final class ChangeCodec {
             .add(86, Change.OperatorWeightRemoved.class)
             .add(87, Change.AuthoredWeightSet.class)
             .add(88, Change.AuthoredWeightRemoved.class)
+            .add(89, Change.ExchangeRedeclared.class)
             .addReadOnly(50, FieldCodecs.retired(32, new Change.QueueIdsReserved(0)));
 
     private ChangeCodec() {}

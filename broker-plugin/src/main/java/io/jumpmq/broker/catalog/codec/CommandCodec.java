@@ -99,7 +99,8 @@ public final class CommandCodec {
             .add(91, Command.ChangeQueue.class)
             .add(95, Command.PinWeights.class)
             .add(96, Command.UnpinWeight.class)
-            .add(97, Command.RecordWeight.class);
+            .add(97, Command.RecordWeight.class)
+            .add(98, Command.RedeclareExchange.class);
 
     private CommandCodec() {}
 

@@ -101,6 +101,12 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     }
 
     @Override
+    public List<Change> redeclareExchange(Command.RedeclareExchange command) {
+        requireAlive(command.declaration().connection());
+        return topology.redeclareExchange(vhost(command), command.declaration(), catalog.cluster());
+    }
+
+    @Override
     public List<Change> deleteExchange(Command.DeleteExchange command) {
         return topology.deleteExchange(vhost(command), command);
     }

@@ -41,13 +41,15 @@ public enum OlderRouters {
 
     /**
      * Whether this change must be withheld from these routers, which get a catalog snapshot instead. That holds for
-     * the records of weights that they do not know, since only nodes decide binds.
+     * the records of weights that they do not know, since only nodes decide binds. It also holds for a
+     * redeclared exchange, which a snapshot has as an ordinary declaration.
      */
     private boolean omits(Change change) {
         return (change instanceof Change.OperatorWeightSet
                         || change instanceof Change.OperatorWeightRemoved
                         || change instanceof Change.AuthoredWeightSet
-                        || change instanceof Change.AuthoredWeightRemoved)
+                        || change instanceof Change.AuthoredWeightRemoved
+                        || change instanceof Change.ExchangeRedeclared)
                 && !knowsTagOf(change);
     }
 

@@ -82,6 +82,17 @@ final class Topology {
         return changes;
     }
 
+    /** Another command may have come first, so the exchange may no longer be the one that the proposer saw. */
+    List<Change> redeclareExchange(VirtualHost vhost, Command.DeclareExchange declare, ClusterRecord cluster) {
+        ExchangeRecord existing = vhost.exchange(declare.name());
+        if (existing == null || existing.durable() || !existing.type().equals(declare.type())) {
+            return declareExchange(vhost, declare, cluster);
+        }
+        OrderingRules.requireDeclarable(declare, null, cluster);
+        requireName(declare, "alternate-exchange");
+        return existing.redeclaredBy(declare);
+    }
+
     /** Runs an exchange type's validation, and reports its refusal to the client. */
     private static void accept(Runnable question) {
         try {

@@ -69,6 +69,8 @@ public final class IgnoredSettingsLog implements BrokerListener {
     public void applied(Change change) {
         if (change instanceof Change.ExchangeDeclared declared) {
             check(vhost(declared.vhost()).requireExchange(declared.name()));
+        } else if (change instanceof Change.ExchangeRedeclared again) {
+            applied(again.declared());
         } else if (change instanceof Change.BindingAdded binding
                 && !binding.arguments().isEmpty()) {
             String subject = "a binding of " + vhost(binding.vhost()).exchange(binding.source());
