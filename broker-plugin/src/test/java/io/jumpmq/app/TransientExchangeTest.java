@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -118,12 +119,15 @@ class TransientExchangeTest {
     }
 
     @Test
-    void anArgumentWithoutEffectDoesNotReplaceTheRing() throws Exception {
+    @Tag("slow")
+    void anotherArgumentWithoutEffectIsStoredAndMovesNoKey() throws Exception {
         String digest = startWithRing(Map.of("owner", "billing"));
         Channel channel = restart();
 
         channel.exchangeDeclare("ring", RING, false, false, Map.of("x-ha-policy", "all", "owner", "shipping"));
 
+        assertThat(api.get("exchanges/%2F/ring").json().at("/arguments/owner").asText())
+                .isEqualTo("shipping");
         assertThat(digest("ring")).isEqualTo(digest);
         assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
         restart().exchangeDeclare("ring", RING, true);
@@ -147,6 +151,7 @@ class TransientExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void otherFlagsKeepThePinsAndMakeNobodyTheAuthorOfAWeight() throws Exception {
         startWithRing(Map.of());
         api.put("rings/%2F/ring/weights", "{\"weights\":{\"b\":2},\"pin\":true}")
@@ -163,6 +168,7 @@ class TransientExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aDestinationOfAnotherTypeMakesNobodyTheAuthorOfItsWeight() throws Exception {
         Channel channel = restart();
         channel.exchangeDeclare("outer", RING, true);
@@ -247,6 +253,7 @@ class TransientExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aRingKeepsItsLayoutAndOtherClientsBindingsWhenADestinationIsReplaced() throws Exception {
         Channel channel = restart();
         channel.exchangeDeclare("outer", RING, true);
@@ -265,6 +272,7 @@ class TransientExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aDelayedExchangeIsNotReplacedOnceItHoldsNewMessages() throws Exception {
         Map<String, Object> delayed = Map.of("x-delayed-type", "fanout");
         restart().exchangeDeclare("later", "x-delayed-message", false, false, delayed);
@@ -283,6 +291,7 @@ class TransientExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aSkippedFileReplacesNoExchange() throws Exception {
         Path file = Files.writeString(folder.resolve("definitions.json"), """
                 {"exchanges": [{"vhost": "/", "name": "ring", "type": "direct", "durable": false}]}
@@ -301,6 +310,7 @@ class TransientExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aFileIsAppliedWhenItChangesTheExchangeAndMayBeSkippedOtherwise() throws Exception {
         String definitions = """
                 {"exchanges": [{"vhost": "/", "name": "ring", "type": "%s", "durable": false}],

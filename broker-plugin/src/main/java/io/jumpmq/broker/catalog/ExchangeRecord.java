@@ -17,13 +17,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An exchange's entry in the catalog. */
 public final class ExchangeRecord implements Destination {
     /** The arguments that do not select a message's destinations among the bindings. */
-    static final List<String> SETTINGS = Stream.concat(
+    private static final List<String> SETTINGS = Stream.concat(
                     Stream.of("alternate-exchange"), RingSettings.KEYS.stream().map(RingSettings::argument))
             .toList();
 
@@ -73,10 +74,19 @@ public final class ExchangeRecord implements Destination {
         adopt(policy);
     }
 
-    /** The changes that give it a declaration's flags and {@link #SETTINGS}. Its router was built from the other arguments, so they stay. */
+    /** The arguments that a declaration can change in place: the settings, and those that have no effect. The router was built from the others. */
+    Set<String> changeableBy(Command.DeclareExchange declare) {
+        Set<String> names = new TreeSet<>(SETTINGS);
+        for (FieldTable arguments : List.of(arguments(), declare.arguments())) {
+            IgnoredSettings.ofExchange(type(), routingType, arguments).forEach(ignored -> names.add(ignored.key()));
+        }
+        return names;
+    }
+
+    /** The changes that give it a declaration's flags and {@linkplain #changeableBy changeable arguments}. */
     public List<Change> redeclaredBy(Command.DeclareExchange declare) {
         FieldTable arguments = arguments();
-        for (String name : SETTINGS) {
+        for (String name : changeableBy(declare)) {
             Object value = declare.arguments().get(name);
             arguments = value == null ? arguments.without(name) : arguments.with(name, value);
         }

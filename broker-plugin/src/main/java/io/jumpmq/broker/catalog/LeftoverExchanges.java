@@ -3,9 +3,7 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
-import io.jumpmq.value.FieldTable;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -106,23 +104,15 @@ public final class LeftoverExchanges {
 
     private static boolean routesAlike(Command.DeclareExchange declare, ExchangeRecord exchange) {
         return declare.type().equals(exchange.type())
-                && hasSameArguments(declare, exchange, ExchangeRecord.SETTINGS::contains);
+                && hasSameArguments(declare, exchange, exchange.changeableBy(declare)::contains);
     }
 
-    /** An argument without effect is never a difference, because the clients of one exchange may disagree about it. */
     private static boolean hasSameArguments(
             Command.DeclareExchange declare, ExchangeRecord exchange, Predicate<String> isIgnored) {
         return Stream.of(declare.arguments(), exchange.arguments())
-                .flatMap(arguments -> effectiveNames(arguments, exchange).stream())
+                .flatMap(arguments -> arguments.toMap().keySet().stream())
                 .filter(isIgnored.negate())
                 .allMatch(name -> Inequivalence.same(declare.arguments(), exchange.arguments(), name));
-    }
-
-    private static Set<String> effectiveNames(FieldTable arguments, ExchangeRecord exchange) {
-        Set<String> names = new HashSet<>(arguments.toMap().keySet());
-        IgnoredSettings.ofExchange(exchange.type(), exchange.routingType(), arguments)
-                .forEach(ignored -> names.remove(ignored.key()));
-        return names;
     }
 
     /** Whether deleting an exchange also deletes an auto-delete exchange that is bound to it. */
