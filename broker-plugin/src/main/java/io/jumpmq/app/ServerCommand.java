@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -136,8 +137,11 @@ final class ServerCommand implements Callable<Integer> {
                     e.getCause() == null ? e.getMessage() : e.getCause().getMessage()));
         } catch (ConfigException | IllegalArgumentException e) {
             return refuse(String.valueOf(e.getMessage()));
-        } catch (OutOfMemoryError e) {
-            giveUp(e);
+        } catch (OutOfMemoryError | CompletionException e) {
+            Throwable failure = e instanceof CompletionException ? e.getCause() : e;
+            if (failure instanceof OutOfMemoryError) {
+                giveUp(failure);
+            }
             throw e;
         } finally {
             if (broker == null) {

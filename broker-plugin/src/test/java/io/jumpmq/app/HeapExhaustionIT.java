@@ -212,8 +212,8 @@ class HeapExhaustionIT extends DrillScenario {
     @Tag("sweep")
     void theSmallestNodeOfAClusterLimitsAllAndSurvivesAFailover() throws Exception {
         NodeProcess first = add("n1", List.of()).start().awaitReady();
-        NodeProcess second = add("n2", SERIAL).join(first).awaitReady();
-        NodeProcess third = add("n3", SERIAL).join(first).awaitReady();
+        NodeProcess second = add("n2", List.of("-Xmx64m")).join(first).awaitReady();
+        NodeProcess third = add("n3", List.of("-Xmx64m")).join(first).awaitReady();
         first.awaitVotes(3);
         Map<String, Object> quorum = Map.of("x-queue-type", "quorum");
         declare(first, Q, quorum);
@@ -221,7 +221,10 @@ class HeapExhaustionIT extends DrillScenario {
 
         Throwable refusal = catchThrowable(() -> {
             for (int i = 0; i < 20_000; i++) {
-                channel.queueDeclare("leak-" + i, true, false, false, quorum);
+                channel.queueDeclareNoWait("leak-" + i, true, false, false, quorum);
+                if (i % BATCH == 0) {
+                    channel.queueDeclarePassive(Q);
+                }
             }
         });
         assertThat(refusal).hasStackTraceContaining("not enough memory for another queue: the heap of node 'n");

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** A count of a node's objects. Any thread may take it, so it may miss changes that happen meanwhile. */
 public final class Census {
     /** The part of a queue's typical size that only its leader's node has. */
-    private static final long LEADER_BYTES = 7_000;
+    private static final long LEADER_BYTES = 10_000;
+
+    /** What a node needs to take over a replicated queue, including the work of the election. */
+    private static final long TAKEOVER_BYTES = 16_000;
 
     /**
      * The objects of one kind in one virtual host.
@@ -71,7 +74,7 @@ public final class Census {
                 if (replicas != null && replicas.replicaOn(self) != null) {
                     inherited.merge(
                             leader,
-                            LEADER_BYTES / Math.max(1, replicas.replicas().size() - 1),
+                            TAKEOVER_BYTES / Math.max(1, replicas.replicas().size() - 1),
                             Long::sum);
                 }
             }

@@ -8,11 +8,14 @@ package io.jumpmq.broker.heap;
  * check a level above normal. Unless objects are being added, the time between two measurements doubles with each.
  *
  * <p>A measurement also finds what a burst of requests holds at that moment. So it counts at once only as far as new objects
- * explain it, and otherwise when a second one, some seconds later, confirms it.
+ * explain it, and otherwise when a second one confirms it, some seconds later or after further objects were added.
  */
 public final class HeapEstimate {
     private static final long FIRST_REST_MILLIS = 5_000;
     private static final long LONGEST_REST_MILLIS = 30 * 60_000;
+
+    /** The estimate adapts to objects that are up to this many times as large as is typical. */
+    private static final int LARGEST_SCALE = 8;
 
     /** What a node without objects takes. */
     private static final long BASE_BYTES = 12 << 20;
@@ -40,6 +43,9 @@ public final class HeapEstimate {
     /** Since when measurements have shown a higher level than objects explain; {@link Long#MAX_VALUE} if the last has not. */
     private long doubtedSinceMillis = Long.MAX_VALUE;
 
+    /** How many times their typical size the objects took that were added before the last measurement. */
+    private double scale = 1;
+
     private long restMillis = FIRST_REST_MILLIS;
     private HeapLevel level = HeapLevel.NORMAL;
 
@@ -52,8 +58,10 @@ public final class HeapEstimate {
     /** Whether the heap should be measured now. */
     public boolean isDue(Sample now) {
         long restedMillis = now.nowMillis - measured.nowMillis;
+        // The bound lags behind large objects until the next collection of the young generation.
+        long likelyBytes = Math.max(now.boundBytes, measured.boundBytes + (long) (scale * growthBytes(now)));
         boolean mayHaveRisen = level != HeapLevel.EXHAUSTED
-                && now.boundBytes >= Math.max(level.next().bytes(heapBytes), measured.boundBytes + stepBytes);
+                && likelyBytes >= Math.max(level.next().bytes(heapBytes), measured.boundBytes + stepBytes);
         // A warning can wait for notable growth. A refusal cannot, because the new objects may be unusually large.
         if (mayHaveRisen && growthBytes(now) > (level == HeapLevel.NORMAL ? stepBytes : 0)) {
             return true;
@@ -76,9 +84,15 @@ public final class HeapEstimate {
 
     /** Takes a measurement: a sample whose bound includes no garbage. */
     public void measured(Sample exact) {
-        long explainedBytes = Math.max(0, believedBytes + growthBytes(exact) + stepBytes);
+        long growthBytes = growthBytes(exact);
+        long explainedBytes = Math.max(0, believedBytes + growthBytes + stepBytes);
         HeapLevel shown = HeapLevel.of(exact.boundBytes, heapBytes);
-        boolean isConfirmed = exact.nowMillis - FIRST_REST_MILLIS >= doubtedSinceMillis;
+        boolean isConfirmed = exact.nowMillis - FIRST_REST_MILLIS >= doubtedSinceMillis
+                || (doubtedSinceMillis != Long.MAX_VALUE && growthBytes >= stepBytes / LARGEST_SCALE);
+        if (growthBytes >= stepBytes / 2) {
+            scale = Math.max(
+                    1, Math.min(LARGEST_SCALE, (double) (exact.boundBytes - measured.boundBytes) / growthBytes));
+        }
         if (shown == HeapLevel.EXHAUSTED && !isConfirmed) {
             // Whatever takes the heap, waiting for a confirmation could end the node.
             explainedBytes = Math.max(explainedBytes, HeapLevel.FULL.bytes(heapBytes));

@@ -119,10 +119,12 @@ class HeapEstimateTest {
         while (!level.isAtLeast(HeapLevel.FULL)) {
             objects += 4;
             typical++;
+            // The collector's figure lags behind by up to a young generation.
+            garbage = -(objects % 16);
             look(10);
         }
 
-        assertThat(objects).isLessThan(93);
+        assertThat(objects).isLessThanOrEqualTo(89);
     }
 
     @Test
