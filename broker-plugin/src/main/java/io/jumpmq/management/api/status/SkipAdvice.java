@@ -44,7 +44,7 @@ final class SkipAdvice {
         }
         String advice = finding
                 + " If the consumer's service works, skip that message: its dead letter keeps a copy, and the later messages of its key"
-                + " run without it. A consumer with one handler then needs a restart.";
+                + " run without it. The consumer then needs a restart, because a skip does not interrupt its handler.";
         if (!showsKeys) {
             return problem.next(advice, listing);
         }

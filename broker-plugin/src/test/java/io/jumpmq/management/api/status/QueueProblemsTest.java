@@ -283,6 +283,12 @@ class QueueProblemsTest {
     }
 
     @Test
+    void everyConsumerNeedsARestartAfterASkip() {
+        assertThat((String) documents("hang lettering again=k").get(0).get("advice"))
+                .contains("The consumer then needs a restart");
+    }
+
+    @Test
     void aConsumerIsRestartedOnlyOnce() {
         assertThat((String) documents("hang").get(0).get("advice")).contains("start it again");
         assertThat((String) documents("hang restarted").get(0).get("advice"))
