@@ -89,10 +89,8 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     private Route route(QueueEntry entry, Routing routing) {
-        loop.countWork(entry.message()
-                .header()
-                .encoded()
-                .length); // Decoding and encoding a header costs about one step for each byte.
+        // Decoding and encoding a header costs about one step for each byte.
+        loop.countWork(entry.message().header().encoded().length);
         DeadLetter letter = DeadLetter.of(entry, queue.name(), core.settings(), loop.wallMillis());
         return forwarder.route(letter.message(), routing, targets(letter, routing), this);
     }
