@@ -49,11 +49,11 @@ public final class LeftoverExchanges {
 
     /** Whether a command declares a leftover exchange. */
     public boolean contains(Command command) {
-        return command instanceof Command.DeclareExchange declare && find(declare) != null;
+        return command instanceof Command.DeclareExchange declare && find(declare, catalog) != null;
     }
 
-    private @Nullable ExchangeRecord find(Command.DeclareExchange declare) {
-        VirtualHost vhost = catalog.vhost(declare.vhost());
+    private @Nullable ExchangeRecord find(Command.DeclareExchange declare, Catalog within) {
+        VirtualHost vhost = within.vhost(declare.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(declare.name());
         return exchange != null && undeclared.contains(exchange.declared()) && isOnlyNode() ? exchange : null;
     }
@@ -63,14 +63,37 @@ public final class LeftoverExchanges {
      * effect together or not at all.
      */
     public List<Command> declare(Command.DeclareExchange declare) {
-        ExchangeRecord leftover = find(declare);
-        if (leftover == null) {
+        List<Command> commands = replacement(declare, catalog);
+        if (commands.isEmpty()) {
+            markDeclared(declare);
             return List.of(declare);
         }
-        boolean routesAlike = routesAlike(declare, leftover);
-        if (matches(declare, leftover) || (!routesAlike && holdsNewMessages(leftover))) {
+        return commands;
+    }
+
+    /** Notes that an exchange has been declared, so that later declarations must match it. */
+    public void markDeclared(Command.DeclareExchange declare) {
+        ExchangeRecord leftover = find(declare, catalog);
+        if (leftover != null) {
             undeclared.remove(leftover.declared());
-            return List.of(declare);
+        }
+    }
+
+    /**
+     * The commands that change or replace a leftover exchange; empty if the declaration is an ordinary one. This method
+     * changes nothing.
+     *
+     * @param within the catalog, or a copy of it on which earlier commands were tried out
+     */
+    public List<Command> replacement(Command.DeclareExchange declare, Catalog within) {
+        ExchangeRecord leftover = find(declare, within);
+        ExchangeRecord running = find(declare, catalog); // A copy counts no messages.
+        if (leftover == null || running == null) {
+            return List.of();
+        }
+        boolean routesAlike = routesAlike(declare, leftover);
+        if (matches(declare, leftover) || (!routesAlike && holdsNewMessages(running))) {
+            return List.of();
         } else if (routesAlike) {
             return List.of(new Command.RedeclareExchange(declare));
         }

@@ -1,0 +1,116 @@
+package io.jumpmq.broker.catalog.log;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogObserver;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.LeftoverExchanges;
+import io.jumpmq.broker.catalog.decision.Decisions;
+import io.jumpmq.value.AmqpException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes that one import makes to {@link LeftoverExchanges}. They are tried out on a copy of the catalog, because each
+ * may depend on the one before, and because the import may still be refused.
+ *
+ * <p>An import uses one instance while it reads its file, to compare the rest of the file with the result. The catalog
+ * uses another when it proposes the import, because clients may have declared or bound the exchanges meanwhile. Only the
+ * catalog's loop may try out a declaration.
+ */
+public final class LeftoverReplacements {
+    private final Catalog catalog;
+    private final LeftoverExchanges leftovers;
+    private final Runnable progress;
+
+    /** The virtual host and name of each declared exchange. Only the first declaration may differ from it. */
+    private final Set<List<String>> declared = new HashSet<>();
+
+    private final List<Command> commands = new ArrayList<>();
+
+    /** For each of those commands, the index of the import's declaration that needs it. */
+    private final List<Integer> origins = new ArrayList<>();
+
+    /** Null until an exchange changes, so that most imports copy nothing. */
+    private @Nullable Catalog copy;
+
+    LeftoverReplacements(Catalog catalog, LeftoverExchanges leftovers, Runnable progress) {
+        this.catalog = catalog;
+        this.leftovers = leftovers;
+        this.progress = progress;
+    }
+
+    /** The catalog as the declarations so far would leave it. */
+    public Catalog result() {
+        return copy == null ? catalog : copy;
+    }
+
+    /**
+     * Tries out a declaration, and returns whether it changes or replaces a leftover exchange.
+     *
+     * @throws AmqpException if the catalog would refuse that
+     */
+    public boolean tryOut(Command.DeclareExchange given) {
+        Command plain = new AwaitArgument(List.of(given), AwaitArgument.Scope.SELF)
+                .commands()
+                .get(0);
+        if (!(plain instanceof Command.DeclareExchange declare)
+                || !declared.add(List.of(declare.vhost(), declare.name()))) {
+            return false;
+        }
+        List<Command> needed = leftovers.replacement(declare, result());
+        commands.addAll(needed);
+        for (Command command : needed) {
+            Catalog trial = requireCopy();
+            trial.applyAll(Decisions.decide(trial, command), progress);
+        }
+        return !needed.isEmpty();
+    }
+
+    private Catalog requireCopy() {
+        if (copy == null) {
+            copy = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
+            copy.applyAll(catalog.snapshot(), progress);
+        }
+        return copy;
+    }
+
+    /** Returns an import's batch: the commands that its declarations of leftover exchanges need, and then its own. */
+    List<Command> batchOf(List<Command> imported) {
+        boolean isRefused = false;
+        for (int i = 0; i < imported.size() && !isRefused; i++) {
+            if (imported.get(i) instanceof Command.DeclareExchange declare && leftovers.contains(declare)) {
+                try {
+                    tryOut(declare);
+                } catch (AmqpException e) {
+                    isRefused = true; // The batch has the refused command, so it fails with the same error.
+                }
+                while (origins.size() < commands.size()) {
+                    origins.add(i);
+                }
+            }
+        }
+        copy = null; // The batch is decided on a copy of its own.
+        List<Command> batch = new ArrayList<>(commands);
+        batch.addAll(imported);
+        return batch;
+    }
+
+    /** Takes the outcome of {@linkplain #batchOf the batch}, and returns that of the import's own commands. */
+    CatalogLog.Outcome conclude(List<Command> imported, CatalogLog.Outcome outcome) {
+        if (outcome instanceof CatalogLog.Outcome.Refused refused && refused.index() >= 0) {
+            int index = refused.index();
+            return new CatalogLog.Outcome.Refused(
+                    index < origins.size() ? origins.get(index) : index - origins.size(), refused.reason());
+        } else if (outcome.failure() == null) {
+            for (Command command : imported) {
+                if (command instanceof Command.DeclareExchange declare) {
+                    leftovers.markDeclared(declare);
+                }
+            }
+        }
+        return outcome;
+    }
+}
