@@ -101,6 +101,29 @@ class RingApiTest {
         assertThat(api.get("rings/%2f/orders/history").json()).hasSize(1);
     }
 
+    @Test
+    void aChangeOfManyWeightsListsItsLargestFlowsAndKeepsItsTotalsExact() {
+        List<String> queues = new ArrayList<>();
+        List<String> weights = new ArrayList<>();
+        for (int i = 0; i < 120; i++) {
+            queues.add("{\"vhost\":\"/\",\"name\":\"w" + i + "\"}");
+            weights.add("\"w" + i + "\":WEIGHT");
+        }
+        api.post("definitions", "{\"queues\":" + queues + "}").expect(204);
+        String body = "{\"weights\":{" + String.join(",", weights) + "}}";
+        assertThat(set(body.replace("WEIGHT", "1")).has("flows_omitted")).isFalse();
+
+        String doubled = body.replace("WEIGHT", "2");
+        JsonNode preview =
+                api.post("rings/%2f/orders/preview", doubled).expect(200).json();
+
+        for (JsonNode change : List.of(preview, set(doubled))) {
+            assertThat(change.path("flows").size()).isEqualTo(10_000);
+            assertThat(change.path("flows_omitted").asInt()).isEqualTo(120 * 119 - 10_000);
+            assertThat(change.path("moved").asDouble()).isEqualTo(119 / 240.0);
+        }
+    }
+
     /** A reader sees either the old or the new weights while they change. */
     @Test
     void aChangeOfSeveralWeightsIsAtomicForReaders() throws Exception {

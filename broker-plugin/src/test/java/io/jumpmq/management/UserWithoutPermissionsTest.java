@@ -100,10 +100,11 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
-    void aPreviewThatMovesKeysBetweenMillionsOfQueuePairsIsRefused() {
+    void aPreviewThatMovesKeysBetweenMillionsOfQueuePairsListsOnlyTheLargestFlows() {
         admin.put("rings/%2f/wide/weights", weights(0, QUEUES / 2, 1)).expect(200);
-        Api.Answer refused = nobody.post("rings/%2f/wide/preview", weights(QUEUES / 2, QUEUES, 1));
-        assertThat(refused.expect(413).text()).contains("bytes of memory");
+        Api.Answer preview = nobody.post("rings/%2f/wide/preview", weights(QUEUES / 2, QUEUES, 1));
+        assertThat(preview.expect(200).json().path("flows").size()).isEqualTo(10_000);
+        assertThat(preview.json().path("flows_omitted").asInt()).isEqualTo(QUEUES / 2 * (QUEUES / 2) - 10_000);
         nobody.post("rings/%2f/wide/preview", weights(0, 1, 2)).expect(200);
     }
 

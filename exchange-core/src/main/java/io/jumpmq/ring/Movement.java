@@ -1,11 +1,15 @@
 package io.jumpmq.ring;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,7 +131,97 @@ public final class Movement<D> {
         return share(count(from, to));
     }
 
-    /** All flows, the largest first. Equal flows are in bucket order. */
+    /** The share of all keys that move to any of the destinations that a predicate accepts. Null means no destination. */
+    public double shareTo(Predicate<@Nullable D> isCounted) {
+        long sum = 0;
+        for (Map.Entry<Pair<D>, Long> handed : handedOver.entrySet()) {
+            sum += isCounted.test(handed.getKey().to) ? handed.getValue() : 0;
+        }
+        long spread = spreadFrom.values().stream().mapToLong(Long::longValue).sum();
+        for (Map.Entry<@Nullable D, Long> to : spreadTo.entrySet()) {
+            if (isCounted.test(to.getKey())) {
+                sum += to.getValue() * (spread - spreadFrom.getOrDefault(to.getKey(), 0L));
+            }
+        }
+        return share(sum);
+    }
+
+    /** The destinations from which any key moves. This method lists no flows, so it is cheap for large rings. */
+    public Set<D> losing() {
+        Set<D> losing = endsOf(spreadFrom, spreadTo);
+        handedOver.keySet().forEach(pair -> losing.add(Objects.requireNonNull(pair.from)));
+        return Collections.unmodifiableSet(losing);
+    }
+
+    /** The destinations to which any key moves. This method lists no flows, so it is cheap for large rings. */
+    public Set<D> gaining() {
+        Set<D> gaining = endsOf(spreadTo, spreadFrom);
+        handedOver.keySet().forEach(pair -> gaining.add(Objects.requireNonNull(pair.to)));
+        return Collections.unmodifiableSet(gaining);
+    }
+
+    /** The destinations on one side that exchange keys with a different one on the other side. */
+    private Set<D> endsOf(Map<@Nullable D, Long> side, Map<@Nullable D, Long> otherSide) {
+        Set<D> ends = new LinkedHashSet<>();
+        for (D end : side.keySet()) {
+            if (end != null && otherSide.size() > (otherSide.containsKey(end) ? 1 : 0)) {
+                ends.add(end);
+            }
+        }
+        return ends;
+    }
+
+    /** The number of {@link #flows}, which can reach the square of the number of destinations. */
+    public long flowCount() {
+        long onBothSides =
+                spreadFrom.keySet().stream().filter(spreadTo::containsKey).count();
+        long onlyHandedOver = handedOver.keySet().stream()
+                .filter(pair -> !spreadFrom.containsKey(pair.from) || !spreadTo.containsKey(pair.to))
+                .count();
+        return (long) spreadFrom.size() * spreadTo.size() - onBothSides + onlyHandedOver;
+    }
+
+    /**
+     * The largest flows, the largest first. If there are no more than {@code limit}, the result equals {@link #flows}.
+     * Otherwise this method does not compute all the others.
+     *
+     * @throws IllegalArgumentException if the limit is negative
+     */
+    public List<Flow<D>> largestFlows(int limit) {
+        if (limit < 0) {
+            throw new IllegalArgumentException("the limit must not be negative: " + limit);
+        } else if (flowCount() <= limit) {
+            return flows();
+        }
+        Map<Pair<D>, Long> counts = new LinkedHashMap<>();
+        handedOver.keySet().forEach(pair -> counts.put(pair, count(pair.from, pair.to)));
+        List<@Nullable D> givers = largestFirst(spreadFrom);
+        List<@Nullable D> takers = largestFirst(spreadTo);
+        for (int i = 0; i < givers.size(); i++) {
+            // The givers up to this one already have more flows than the limit to these takers, and none of those flows
+            // is smaller than this giver's other flows. One taker is added because a giver has no flow to itself.
+            long needed = Math.min(takers.size(), limit / (i + 1) + 2L);
+            D from = givers.get(i);
+            for (int j = 0; j < needed; j++) {
+                D to = takers.get(j);
+                if (!Objects.equals(from, to)) {
+                    counts.put(new Pair<>(from, to), count(from, to));
+                }
+            }
+        }
+        return new ArrayList<>(sorted(counts).subList(0, limit));
+    }
+
+    private List<@Nullable D> largestFirst(Map<@Nullable D, Long> buckets) {
+        List<@Nullable D> owners = new ArrayList<>(buckets.keySet());
+        owners.sort((one, other) -> Long.compare(buckets.getOrDefault(other, 0L), buckets.getOrDefault(one, 0L)));
+        return owners;
+    }
+
+    /**
+     * All flows, the largest first. Equal flows are in bucket order. A change of 1,000 weights has about a million, so
+     * prefer {@link #largestFlows} if the ring may be large.
+     */
     public List<Flow<D>> flows() {
         Map<Pair<D>, Long> counts = new LinkedHashMap<>(handedOver);
         spreadFrom.forEach((from, f) -> spreadTo.forEach((to, t) -> {
@@ -135,6 +229,10 @@ public final class Movement<D> {
                 counts.merge(new Pair<>(from, to), f * t, Long::sum);
             }
         }));
+        return sorted(counts);
+    }
+
+    private List<Flow<D>> sorted(Map<Pair<D>, Long> counts) {
         List<Flow<D>> flows = new ArrayList<>(counts.size());
         counts.forEach((pair, count) -> flows.add(new Flow<>(pair.from, pair.to, share(count))));
         flows.sort(Comparator.comparingDouble((Flow<D> flow) -> flow.share).reversed());

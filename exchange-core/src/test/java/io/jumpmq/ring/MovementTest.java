@@ -43,6 +43,52 @@ class MovementTest {
     }
 
     @Test
+    void theSummariesAgreeWithTheListOfAllFlows() {
+        SplittableRandom random = new SplittableRandom(1);
+        for (int round = 0; round < 500; round++) {
+            String before = randomBuckets(random);
+            String after = randomBuckets(random);
+            Movement<String> movement = between(before, after);
+            List<Movement.Flow<String>> all = movement.flows();
+            int limit = random.nextInt(all.size() + 2);
+            String change = before + " to " + after + ", limit " + limit;
+
+            assertThat(movement.flowCount()).as(change).isEqualTo(all.size());
+            assertThat(movement.largestFlows(all.size())).as(change).isEqualTo(all);
+            assertThat(movement.largestFlows(limit))
+                    .as(change)
+                    .isSubsetOf(all)
+                    .map(Movement.Flow::share)
+                    .isEqualTo(
+                            all.stream().limit(limit).map(Movement.Flow::share).toList());
+            assertThat(movement.losing())
+                    .as(change)
+                    .hasSameElementsAs(all.stream()
+                            .flatMap(flow -> Stream.ofNullable(flow.from()))
+                            .toList());
+            assertThat(movement.gaining())
+                    .as(change)
+                    .hasSameElementsAs(all.stream()
+                            .flatMap(flow -> Stream.ofNullable(flow.to()))
+                            .toList());
+            assertThat(movement.shareTo("a"::equals))
+                    .as(change)
+                    .isCloseTo(
+                            all.stream()
+                                    .filter(flow -> "a".equals(flow.to()))
+                                    .mapToDouble(Movement.Flow::share)
+                                    .sum(),
+                            within(1e-12));
+        }
+    }
+
+    private static String randomBuckets(SplittableRandom random) {
+        StringBuilder buckets = new StringBuilder();
+        random.ints(random.nextInt(30), 'a', 'b' + random.nextInt(12)).forEach(buckets::appendCodePoint);
+        return buckets.toString();
+    }
+
+    @Test
     void aBucketThatChangesOwnerMovesAllItsKeys() {
         assertThat(between("aab", "abb").flows()).containsExactly(new Movement.Flow<>("a", "b", 1 / 3.0));
         assertThat(between("abc", "bca").total()).isEqualTo(1.0);

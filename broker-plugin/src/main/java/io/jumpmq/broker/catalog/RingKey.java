@@ -22,7 +22,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,9 +121,7 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
      */
     public static <D> boolean mayLeave(OptionalLong hash, Predicate<D> leadsHere, RingChange<D> change) {
         if (hash.isEmpty()) {
-            return change.movement().flows().stream()
-                    .flatMap(flow -> Stream.ofNullable(flow.from()))
-                    .anyMatch(leadsHere);
+            return change.movement().losing().stream().anyMatch(leadsHere);
         }
         D before = change.before().destinationOf(hash.getAsLong());
         return before != null

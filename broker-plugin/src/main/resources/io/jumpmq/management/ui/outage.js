@@ -85,7 +85,9 @@ export function incomplete(unanswered) {
 
 /** Warns of a change that moves keys to destinations that are down. */
 export function downWarning(change) {
-    const gains = d => change.flows.some(flow => flow.to === d.destination && flow.to_type === d.destination_type);
+    const gains = d =>
+        change.flows.some(flow => flow.to === d.destination && flow.to_type === d.destination_type) ||
+        (change.flows_omitted > 0 && (d.weight_after > d.weight_before || d.share_after > d.share_before));
     return (
         change.moved_to_down > 0 &&
         h(

@@ -121,11 +121,12 @@ export class ChangePlan {
                 h(
                     "div",
                     { class: "flow", "data-key": "flow" },
-                    flowFigure(preview, this.#tones, this.body.clientWidth),
+                    // The figure would show the omitted flows as keys that stay.
+                    !preview.flows_omitted && flowFigure(preview, this.#tones, this.body.clientWidth),
                     h(
                         "details",
                         null,
-                        h("summary", null, `Flows between destinations (${preview.flows.length})`),
+                        h("summary", null, `Flows between destinations (${preview.flows.length + (preview.flows_omitted ?? 0)})`),
                         table({ caption: "Flows of keys", columns: FLOW_COLUMNS, rows: preview.flows.slice(0, ROWS) }),
                     ),
                 ),

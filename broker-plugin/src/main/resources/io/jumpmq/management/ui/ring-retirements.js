@@ -14,7 +14,9 @@ const pathOf = ring => ["rings", ring.vhost, ring.exchange];
 /** Retires a queue of a ring, if the user agrees after a preview. */
 export async function retire(view, ring, queue) {
     const preview = await view.send("POST", [...pathOf(ring), "preview"], { body: { weights: { [queue]: 0 } } });
-    const otherShare = preview.flows.filter(flow => flow.from !== queue).reduce((sum, flow) => sum + flow.share, 0);
+    const otherShare = preview.flows_omitted
+        ? preview.moved - preview.destinations.find(d => d.destination === queue).share_before
+        : preview.flows.filter(flow => flow.from !== queue).reduce((sum, flow) => sum + flow.share, 0);
     const order = ring.ordered
         ? "The ring is ordered, so they keep their order too. A queue that gains them holds all its new messages back until their older ones are finished."
         : "The ring is not ordered, so their newer messages may overtake their older ones.";

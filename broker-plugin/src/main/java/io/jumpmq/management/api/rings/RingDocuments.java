@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts rings to JSON documents for the API, and to and from ring files ({@code docs/reference/ring-file.md}). */
 public final class RingDocuments {
+    /** The most flows that the document of a change lists. A change among 100 destinations never has more. */
+    static final int MAX_FLOWS = 10_000;
+
     private static final int FILE_VERSION = 1;
     private static final String EXCHANGE = "exchange";
 
@@ -118,7 +121,14 @@ public final class RingDocuments {
         map.put("moved_minimum", RingWarnings.minimum(change));
         map.put("moved_to_down", reachability.movedToDown(change));
         map.put("commands", commands);
-        map.put("flows", movement.flows().stream().map(RingDocuments::flow).toList());
+        map.put(
+                "flows",
+                movement.largestFlows(MAX_FLOWS).stream()
+                        .map(RingDocuments::flow)
+                        .toList());
+        if (movement.flowCount() > MAX_FLOWS) {
+            map.put("flows_omitted", movement.flowCount() - MAX_FLOWS);
+        }
         map.put("destinations", destinations);
         return map;
     }

@@ -15,7 +15,6 @@ import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
-import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -80,7 +79,6 @@ public final class RingDrainResources {
 
     private Answer marks(Call call) {
         RingChange<RingMember> change = RingResources.changeAt(call, RingResources.router(call));
-        RingMemory.reserveFlows(call, change);
         Set<String> queues = losers(change);
         // The nodes that have not applied the ring change in time can be ignored here: each of them answers the request
         // below with an error.
@@ -111,11 +109,10 @@ public final class RingDrainResources {
 
     private static Set<String> losers(RingChange<RingMember> change) {
         Set<String> queues = new TreeSet<>();
-        for (Movement.Flow<RingMember> flow : change.movement().flows()) {
-            RingMember from = flow.from();
-            if (from != null && from.destination() instanceof QueueRecord queue) {
+        for (RingMember from : change.movement().losing()) {
+            if (from.destination() instanceof QueueRecord queue) {
                 queues.add(queue.name());
-            } else if (from != null) {
+            } else {
                 throw HttpError.badRequest("exchange '" + Documents.name(from.destination())
                         + "' lost keys in this change; only queues can be waited for");
             }

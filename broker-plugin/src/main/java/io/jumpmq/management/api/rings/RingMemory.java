@@ -8,13 +8,11 @@ import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
- * Reserves the memory for a request about a ring. A small request can produce millions of buckets, or millions of pairs
+ * Reserves the memory for a request about a ring. A small request can produce millions of buckets, or thousands of pairs
  * of destinations between which keys move.
  */
 final class RingMemory {
@@ -49,19 +47,9 @@ final class RingMemory {
         call.memory().add(BYTES_PER_BUCKET * buckets);
     }
 
-    /**
-     * Reserves memory for a change's flows, the pairs of destinations between which keys move. There is a flow between
-     * each destination of the smaller ring and each owner of a bucket that only the larger ring has.
-     */
+    /** Reserves memory for the flows that a change's document lists: the pairs of destinations between which keys move. */
     static void reserveFlows(Call call, RingChange<RingMember> change) {
-        boolean grows = change.after().bucketCount() > change.before().bucketCount();
-        RingState<RingMember> smaller = grows ? change.before() : change.after();
-        RingState<RingMember> larger = grows ? change.after() : change.before();
-        Set<RingMember> owners = new HashSet<>();
-        for (int bucket = smaller.bucketCount(); bucket < larger.bucketCount(); bucket++) {
-            owners.add(larger.destinationAt(bucket));
-        }
-        call.memory().add(BYTES_PER_FLOW * owners.size() * smaller.weights().size());
+        call.memory().add(BYTES_PER_FLOW * Math.min(change.movement().flowCount(), RingDocuments.MAX_FLOWS));
     }
 
     /** Reserves memory for a document that lists the ring's buckets. */

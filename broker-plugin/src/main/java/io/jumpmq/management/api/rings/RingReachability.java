@@ -66,6 +66,10 @@ public final class RingReachability {
 
     /** The share of all keys that a change moves to destinations that are down. */
     double movedToDown(RingChange<RingMember> change) {
+        if (change.movement().flowCount() > RingDocuments.MAX_FLOWS) {
+            return change.movement().shareTo(this::isDown);
+        }
+        // The sum of the listed flows can differ from that share in its last digit.
         return change.movement().flows().stream()
                 .filter(flow -> isDown(flow.to()))
                 .mapToDouble(flow -> flow.share())

@@ -52,11 +52,14 @@ public final class RingWarnings<D> {
         return (double) lost / (before * after);
     }
 
-    /** The destinations that lose keys to another one. */
+    /** The destinations that lose keys to another one. Those with the largest flows come first. */
     static <D> List<D> losing(RingChange<D> change) {
-        return change.movement().flows().stream()
-                .filter(flow -> flow.to() != null)
-                .flatMap(flow -> Stream.ofNullable(flow.from()))
+        if (change.after().bucketCount() == 0) {
+            return List.of();
+        }
+        Stream<D> first = change.movement().largestFlows(RingDocuments.MAX_FLOWS).stream()
+                .flatMap(flow -> Stream.ofNullable(flow.from()));
+        return Stream.concat(first, change.movement().losing().stream())
                 .distinct()
                 .toList();
     }
@@ -85,9 +88,7 @@ public final class RingWarnings<D> {
 
         Predicate<D> hasNoConsumers =
                 one -> documents.apply(one).path("consumers").asInt(-1) == 0;
-        Stream<D> gaining = change.movement().flows().stream()
-                .flatMap(flow -> Stream.ofNullable(flow.to()))
-                .distinct();
+        Stream<D> gaining = change.movement().gaining().stream();
         add(all, "no_consumers", gaining.filter(hasNoConsumers), "keys move to queues without consumers: ");
 
         ToLongFunction<D> backlog = one -> documents.apply(one).path("messages").asLong();
