@@ -5,19 +5,14 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
-import io.jumpmq.broker.catalog.log.Authors;
-import io.jumpmq.broker.catalog.log.CatalogActor;
-import io.jumpmq.broker.catalog.log.RefusedCommandException;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.text.Suggestion;
-import io.jumpmq.value.AmqpException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 
 /** Imports exchanges and their bindings. {@link RingImport} adds what is particular to rings. */
 final class ExchangeImport {
@@ -72,20 +67,19 @@ final class ExchangeImport {
                 element.arguments(),
                 plan.node().broker().operator());
         plan.declare(exchange);
-        replaceLeftover(given);
         ExchangeRecord existing = plan.existingExchange(exchange);
-        if (plan.isStartup() && existing != null) {
-            if (!element.keepIfDifferent(exchange, DefinitionDifferences.of(given))) {
-                element.warn(IgnoredSettings.ofExchange(type, routingType, given.arguments()));
-                // Restores a delayed exchange's lost holding queue.
-                element.add(given.with(existing.arguments()), exchange);
-            } else if (!routingType.equals(existing.routingType())) {
-                retyped.add(exchange);
-            }
+        boolean isLeftover = plan.declaresLeftover(given);
+        if (plan.isStartup() && existing != null && !isLeftover) {
+            keep(element, given, routingType, existing);
             return;
         }
         Command.DeclareExchange declare =
                 routingType.equals(ConsistentHashExchange.NAME) ? rings.declaration(element, given) : given;
+        boolean isReplaced = isLeftover && plan.replaceLeftover(declare);
+        if (plan.isStartup() && existing != null && !isReplaced) {
+            keep(element, given, routingType, existing);
+            return;
+        }
         element.warn(IgnoredSettings.ofExchange(type, routingType, declare.arguments()));
         if (existing == null && routingType.equals(MODULUS) && plan.isRabbitMqExport() && plan.applies()) {
             element.warn(MODULUS_ORDER);
@@ -94,19 +88,16 @@ final class ExchangeImport {
         element.warnAfterwards(now -> DefinitionDifferences.warning(declare, now));
     }
 
-    /** The rest of the import is then compared with the exchange that the file wants, as if the restart had deleted the old one. */
-    private void replaceLeftover(Command.DeclareExchange given) {
-        CatalogActor commands = plan.node().broker().commands();
-        if (plan.applies() && commands.declaresLeftover(given)) {
-            try {
-                commands.administer(List.of(given), plan.isStartup() ? Authors.STARTUP : "")
-                        .join();
-            } catch (CompletionException e) {
-                if (e.getCause() instanceof RefusedCommandException refused) {
-                    throw refused.reason();
-                }
-                throw e.getCause() instanceof AmqpException failure ? failure : e;
-            }
+    /** A start leaves an existing exchange as it is, and reports how it differs from the file. */
+    private void keep(
+            ImportElement element, Command.DeclareExchange given, String routingType, ExchangeRecord existing) {
+        ObjectName exchange = ObjectName.exchange(given.vhost(), given.name());
+        if (!element.keepIfDifferent(exchange, DefinitionDifferences.of(given))) {
+            element.warn(IgnoredSettings.ofExchange(given.type(), routingType, given.arguments()));
+            // Restores a delayed exchange's lost holding queue.
+            element.add(given.with(existing.arguments()), exchange);
+        } else if (!routingType.equals(existing.routingType())) {
+            retyped.add(exchange);
         }
     }
 
