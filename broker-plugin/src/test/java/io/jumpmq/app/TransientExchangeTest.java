@@ -109,8 +109,11 @@ class TransientExchangeTest {
     }
 
     @Test
-    void aDeclarationThatOmitsArgumentsKeepsThem() throws Exception {
+    void aClientThatHasAlwaysOmittedArgumentsKeepsThem() throws Exception {
         String digest = startWithRing(Map.of("hash-header", "customer", "x-ordered", true));
+        Channel channel = connection.createChannel();
+        channel.exchangeDeclareNoWait("ring", RING, false, false, false, null);
+        channel.exchangeDeclare("other", "fanout");
 
         restart().exchangeDeclare("ring", RING);
 
@@ -225,6 +228,16 @@ class TransientExchangeTest {
         channel.queueBind("a", "ring", "");
 
         assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
+    }
+
+    @Test
+    void aProgramThatStopsHashingAHeaderSpreadsByRoutingKey() throws Exception {
+        startWithRing(Map.of("hash-header", "customer"));
+
+        restart().exchangeDeclare("ring", RING);
+
+        assertThat(api.get("exchanges/%2F/ring").expect(200).json().path("arguments"))
+                .isEmpty();
     }
 
     @Test

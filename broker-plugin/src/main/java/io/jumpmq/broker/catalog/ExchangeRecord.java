@@ -83,10 +83,26 @@ public final class ExchangeRecord implements Destination {
         return names;
     }
 
-    /** The changes that give it a declaration's flags and {@linkplain #changeableBy changeable arguments}. */
+    /** Whether a declaration omits one of the arguments from which the router was built. */
+    boolean routesByMoreThan(Command.DeclareExchange declare) {
+        Set<String> changeable = changeableBy(declare);
+        return arguments().toMap().keySet().stream()
+                .anyMatch(name -> !declare.arguments().has(name) && !changeable.contains(name));
+    }
+
+    /** Whether clients rely on a declaration that is not their own, so that it belongs to no incarnation of a node. */
+    boolean isShared() {
+        return home().equals(Incarnation.UNKNOWN);
+    }
+
+    /**
+     * The changes that give it a declaration's flags and {@linkplain #changeableBy changeable arguments}. A declaration that
+     * omits another argument only makes it {@linkplain #isShared shared}.
+     */
     public List<Change> redeclaredBy(Command.DeclareExchange declare) {
+        boolean shares = routesByMoreThan(declare);
         FieldTable arguments = arguments();
-        for (String name : changeableBy(declare)) {
+        for (String name : shares ? Set.<String>of() : changeableBy(declare)) {
             Object value = declare.arguments().get(name);
             arguments = value == null ? arguments.without(name) : arguments.with(name, value);
         }
@@ -98,7 +114,7 @@ public final class ExchangeRecord implements Destination {
                 declare.autoDelete(),
                 declare.internal(),
                 arguments,
-                home(),
+                shares ? Incarnation.UNKNOWN : home(),
                 declared.seeded());
         return next.equals(declared) ? List.of() : List.of(new Change.ExchangeRedeclared(next));
     }
@@ -153,7 +169,7 @@ public final class ExchangeRecord implements Destination {
 
     /**
      * The node, with its incarnation, on which the exchange was declared; {@link Incarnation#UNKNOWN} for a predeclared
-     * exchange.
+     * or {@linkplain #isShared shared} exchange.
      */
     public Incarnation home() {
         return declared.home();

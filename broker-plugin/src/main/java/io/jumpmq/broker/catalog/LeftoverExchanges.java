@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * declaration then changes it in place, or replaces it if it routes in another way. Later declarations must match, as
  * usual.
  *
+ * <p>Some clients of an exchange may always omit an argument such as {@code hash-header}. The exchange is then {@linkplain
+ * ExchangeRecord#isShared shared}, and such a declaration is no difference after a restart either.
+ *
  * <p>All declarations pass through this node, so the set needs no record in the catalog. The catalog's loop changes it,
  * and any thread may call {@link #contains}.
  */
@@ -52,9 +55,27 @@ public final class LeftoverExchanges {
         return command instanceof Command.DeclareExchange declare && find(declare, catalog) != null;
     }
 
-    private @Nullable ExchangeRecord find(Command.DeclareExchange declare, Catalog within) {
+    /** Whether a command is the first declaration that omits one of the arguments by which a transient exchange routes. */
+    public boolean shares(Command command) {
+        if (!(command instanceof Command.DeclareExchange declare) || declare.durable() || !isOnlyNode()) {
+            return false;
+        }
+        ExchangeRecord exchange = existing(declare, catalog);
+        return exchange != null
+                && !exchange.durable()
+                && !exchange.isShared()
+                && exchange.routesByMoreThan(declare)
+                && matchesWithOmissions(declare, exchange)
+                && catalog.cluster().allKnow(ClusterRecord.LASTING_EXCHANGES);
+    }
+
+    private static @Nullable ExchangeRecord existing(Command.DeclareExchange declare, Catalog within) {
         VirtualHost vhost = within.vhost(declare.vhost());
-        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(declare.name());
+        return vhost == null ? null : vhost.exchange(declare.name());
+    }
+
+    private @Nullable ExchangeRecord find(Command.DeclareExchange declare, Catalog within) {
+        ExchangeRecord exchange = existing(declare, within);
         return exchange != null && undeclared.contains(exchange.declared()) && isOnlyNode() ? exchange : null;
     }
 
@@ -66,7 +87,7 @@ public final class LeftoverExchanges {
         List<Command> commands = replacement(declare, catalog);
         if (commands.isEmpty()) {
             markDeclared(declare);
-            return List.of(declare);
+            return List.of(shares(declare) ? new Command.RedeclareExchange(declare) : declare);
         }
         return commands;
     }
@@ -113,8 +134,12 @@ public final class LeftoverExchanges {
         return exchange.isDelayed() && exchange.counters().in() > 0;
     }
 
-    /** A declaration may omit the arguments that it may omit at any other time. */
     private static boolean matches(Command.DeclareExchange declare, ExchangeRecord exchange) {
+        return matchesWithOmissions(declare, exchange) && (exchange.isShared() || !exchange.routesByMoreThan(declare));
+    }
+
+    /** A declaration may omit the arguments that it may omit at any other time. */
+    private static boolean matchesWithOmissions(Command.DeclareExchange declare, ExchangeRecord exchange) {
         return declare.type().equals(exchange.type())
                 && !declare.durable()
                 && declare.autoDelete() == exchange.autoDelete()
