@@ -305,6 +305,63 @@ class TransientExchangeTest {
 
     @Test
     @Tag("slow")
+    void aRefusedImportChangesNothing() throws Exception {
+        String digest = startWithRing(Map.of());
+        Channel channel = restart();
+        String file = """
+                {"exchanges": [{"vhost": "/", "name": "ring", "type": "x-consistent-hash", %s}],
+                 "bindings": [{"vhost": "/", "source": "ring", "routing_key": "1" %s}]}
+                """;
+
+        for (String fields :
+                List.of("\"arguments\": {\"hash-header\": \"k\"}", "\"durable\": true", "\"durable\": false")) {
+            for (String destination : List.of("", ", \"destination\": \"missing\"")) {
+                assertThat(api.post("definitions", file.formatted(fields, destination))
+                                .expect(400)
+                                .json()
+                                .toString())
+                        .contains("bindings[0]");
+                assertThat(digest("ring")).isEqualTo(digest);
+                assertThat(api.get("exchanges/%2F/ring").json().path("durable").asBoolean())
+                        .isFalse();
+            }
+        }
+
+        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
+        channel.exchangeDeclare("ring", "topic");
+    }
+
+    @Test
+    @Tag("slow")
+    void anImportReplacesExchangesThatAreBoundToEachOther() throws Exception {
+        startWithRing(Map.of());
+        Channel channel = connection.createChannel();
+        channel.exchangeDeclare("front", "fanout");
+        channel.exchangeBind("ring", "front", "");
+        channel.exchangeDeclare("twin", RING);
+        channel.queueBind("a", "twin", "2");
+        channel = restart();
+
+        api.post("definitions", """
+                {"product_name": "JumpMQ",
+                 "exchanges": [{"vhost": "/", "name": "front", "type": "topic", "durable": false},
+                               {"vhost": "/", "name": "ring", "type": "x-consistent-hash", "durable": false,
+                                "arguments": {"hash-property": "message_id", "x-ordered": "perhaps"}}],
+                 "bindings": [{"vhost": "/", "source": "ring", "destination": "a", "routing_key": "2"}],
+                 "rings": [{"vhost": "/", "exchange": "ring", "version": 1, "algorithm": "jump", "epoch": 1,
+                            "digest": "%s", "buckets": [["a", 2]]}]}
+                """.formatted(digest("twin"))).expect(200);
+
+        assertThat(api.get("exchanges/%2F/ring").json().path("arguments")).hasSize(1);
+        assertThat(api.get("rings/%2F/ring").json().path("bucket_count").asInt())
+                .isEqualTo(2);
+        assertThat(api.get("exchanges/%2F/front/bindings/source").json()).isEmpty();
+        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
+        assertRefused(() -> connection.createChannel().exchangeDeclare("ring", "topic"), "inequivalent arg 'type'");
+    }
+
+    @Test
+    @Tag("slow")
     void aSkippedFileReplacesNoExchange() throws Exception {
         Path file = Files.writeString(folder.resolve("definitions.json"), """
                 {"exchanges": [{"vhost": "/", "name": "ring", "type": "direct", "durable": false}]}
