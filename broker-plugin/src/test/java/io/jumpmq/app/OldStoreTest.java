@@ -31,6 +31,7 @@ import io.jumpmq.release.SegmentWorkload;
 import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
 import io.jumpmq.release.Workload;
+import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
@@ -343,7 +344,7 @@ class OldStoreTest {
         String name = directory.toString();
         String before = CommandLineRun.of("store", "dump", name).out();
         String plan = CommandLineRun.of("store", "migrate", "--dry-run", name).out();
-        assertThat(plan).contains("Store format " + format + " becomes 4", "Nothing was changed");
+        assertThat(plan).contains("Store format " + format + " becomes " + Segment.VERSION, "Nothing was changed");
         assertThat(CommandLineRun.of("store", "dump", name).out()).isEqualTo(before);
         assertThat(CommandLineRun.of("store", "migrate", name).out()).contains("Migration complete");
         assertThat(CommandLineRun.of("store", "migrate", name).out()).contains("has the current format");

@@ -613,7 +613,8 @@ public class MessageSegmentsTest {
         List<String> before = new ArrayList<>(disk.list());
         assertThatThrownBy(() -> MessageSegments.open(disk, supply(disk), SEGMENT))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("has format version 9, but this release reads only versions 1 to 4");
+                .hasMessageContaining(
+                        "has format version 9, but this release reads only versions 1 to " + Segment.VERSION);
         assertThat(disk.list()).isEqualTo(before);
     }
 
