@@ -108,6 +108,11 @@ public final class HeldMemory {
         return true;
     }
 
+    /** Whether the connection may leave this much input undecoded, although it could decode it. */
+    boolean mayPostpone(int bytes) {
+        return input.canSpare(contentBytes + bytes);
+    }
+
     /** Whether the connection is waiting for input memory. */
     boolean awaitsInputMemory() {
         return wantedBytes > 0;

@@ -174,7 +174,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         int offeredBytes = in.readableBytes();
         hasYielded = false;
         decode(in);
-        if (hasYielded && !awaitsCredit()) {
+        if (hasYielded && !awaitsCredit(in)) {
             context.output().resume();
         }
         int decodedBytes = offeredBytes - in.readableBytes();
@@ -189,12 +189,13 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         if (isSuspended()) {
             return false;
         }
-        hasYielded = in.isReadable() && (context.loop().isTurnFull() || isSliceOver() || awaitsCredit());
+        hasYielded = in.isReadable() && (context.loop().isTurnFull() || isSliceOver() || awaitsCredit(in));
         return !hasYielded;
     }
 
-    private boolean awaitsCredit() {
-        return state instanceof Admitted open && open.gate().stopsDecoding();
+    /** The input of thousands of waiting connections could reach the hard limit, at which healthy clients are closed. */
+    private boolean awaitsCredit(ByteBuf in) {
+        return state instanceof Admitted open && open.gate().stopsDecoding() && memory.mayPostpone(in.readableBytes());
     }
 
     private boolean isSliceOver() {

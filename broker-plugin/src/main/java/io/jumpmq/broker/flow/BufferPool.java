@@ -190,6 +190,11 @@ public final class BufferPool {
             return may;
         }
 
+        /** Whether the connection could hold this much in all, and leave half of the memory to those that need it. */
+        public boolean canSpare(long wantedBytes) {
+            return usedByOthers() + wantedBytes <= smallLimitBytes / 2;
+        }
+
         private boolean hasRoom(long more) {
             long used = usedByOthers() + bytes;
             return bytes + more <= SMALL_BYTES ? used + more <= smallLimitBytes : owner.hasRoom(used, bytes, more);
