@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The list verbs: each one's API resource, its columns, and the API fields behind those columns. */
 final class Listings {
@@ -64,7 +66,7 @@ final class Listings {
         private Rows rows(CtlCommand ctl, List<String> arguments, List<String> shown) {
             List<List<JsonNode>> rows = new ArrayList<>();
             Predicate<JsonNode> isWanted = wanted(ctl);
-            fetch(ctl.client(), path.apply(ctl.vhost, arguments), item -> {
+            fetch(ctl.client(), path.apply(ctl.vhost, arguments), fields(ctl, shown), item -> {
                 if (isWanted.test(item)) {
                     rows.add(shown.stream().map(column -> value(item, column)).toList());
                 }
@@ -72,15 +74,26 @@ final class Listings {
             return new Rows(shown, rows);
         }
 
-        /** Fetches a list at once, or page by page if the node has too little memory for all of it. */
-        private static void fetch(ManagementClient client, String path, Consumer<JsonNode> items) {
+        /** The API fields that these columns and the filters read, separated by commas. */
+        private String fields(CtlCommand ctl, List<String> shown) {
+            boolean isFiltered = ctl.local || ctl.online != ctl.offline;
+            return Stream.concat(
+                            shown.stream().map(column -> columns.getOrDefault(column, column)),
+                            isFiltered ? Stream.of("node", "state") : Stream.empty())
+                    .filter(field -> !field.startsWith("="))
+                    .collect(Collectors.joining(","));
+        }
+
+        /** Fetches a list at once. If the node has too little memory for that, it fetches only these fields, page by page. */
+        private static void fetch(ManagementClient client, String path, String fields, Consumer<JsonNode> items) {
             try {
                 client.get(path).forEach(items);
             } catch (ManagementException e) {
                 if (e.status() != TOO_LARGE) {
                     throw e;
                 }
-                String paged = path + (path.contains("?") ? "&" : "?") + "page_size=" + PAGE_SIZE + "&page=";
+                String paged = path + (path.contains("?") ? "&" : "?") + "columns=" + fields + "&page_size=" + PAGE_SIZE
+                        + "&page=";
                 for (int page = 1, pages = 1; page <= pages; page++) {
                     JsonNode answer = client.get(paged + page);
                     answer.path("items").forEach(items);

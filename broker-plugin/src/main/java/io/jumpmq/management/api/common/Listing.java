@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,14 +106,29 @@ public final class Listing {
     private static <T> Function<List<T>, List<Map<String, @Nullable Object>>> oneByOne(
             Call call, Function<T, Map<String, @Nullable Object>> document) {
         return items -> {
+            List<String> needed = neededFields(call);
             List<Map<String, @Nullable Object>> documents = new ArrayList<>();
             for (T item : items) {
-                Map<String, @Nullable Object> built = document.apply(item);
+                Map<String, @Nullable Object> built =
+                        needed.isEmpty() ? document.apply(item) : only(document.apply(item), needed);
                 call.memory().add(BYTES_PER_FIELD * fields(built));
                 documents.add(built);
             }
             return documents;
         };
+    }
+
+    /** The outermost fields that the response shows or is sorted by; empty if it shows all. */
+    private static List<String> neededFields(Call call) {
+        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
+        if (columns == null || columns.isEmpty()) {
+            return List.of();
+        }
+        String sort = parameter(call, "sort", MAX_SORT_CHARACTERS);
+        return Stream.concat(Arrays.stream(columns.split(",", -1)), Stream.ofNullable(sort))
+                .map(path -> path.split("\\.", -1)[0])
+                .distinct()
+                .toList();
     }
 
     private static long fields(@Nullable Object value) {
@@ -192,8 +208,23 @@ public final class Listing {
         return call.asking(other);
     }
 
-    /** The request to send to each node for all items that pass the filter, on one page. */
-    static Call ofWhole(Call call) {
+    /** As {@link #ofPart(Call)}, for only the fields that {@link #merged} needs, since a late page covers many items. */
+    static Call ofPart(Call call, List<String> order) {
+        List<String> needed = neededFields(call);
+        String columns = String.join(",", needed) + "," + String.join(",", order);
+        return needed.isEmpty() || columns.length() > MAX_COLUMNS_CHARACTERS
+                ? ofPart(call)
+                : ofPart(call).asking(Collections.singletonMap("columns", columns));
+    }
+
+    /**
+     * The request to send to each node for items that all nodes have. It asks for the requested page if the order is the default
+     * one, and otherwise for all items that pass the filter.
+     */
+    static Call ofShared(Call call) {
+        if (isPageInDefaultOrder(call)) {
+            return call.asking(Collections.singletonMap("columns", null));
+        }
         Map<String, @Nullable String> other = new LinkedHashMap<>();
         other.put("columns", null);
         other.put("sort", null);
@@ -201,6 +232,23 @@ public final class Listing {
         other.put("page_size", Integer.toString(ALL));
         other.put(PART, "true");
         return call.asking(other);
+    }
+
+    private static boolean isPageInDefaultOrder(Call call) {
+        return paging(call).page > 0 && call.query("sort") == null;
+    }
+
+    /** Responds with the sum of the nodes' answers to {@link #ofShared}. */
+    static Answer shared(Call call, ScatterGather.Part sum, List<String> order) {
+        if (!isPageInDefaultOrder(call)) {
+            return merged(call, List.of(sum), order);
+        }
+        Map<String, @Nullable Object> page = map(sum.document());
+        return paging(call)
+                .answer(
+                        columns(call, maps(page.get("items"))),
+                        count(page, "filtered_count"),
+                        count(page, "total_count"));
     }
 
     /**

@@ -159,7 +159,11 @@ public final class ScatterGather {
 
     /** Returns a handler for a list to which each node contributes its own items. */
     public Function<Call, Answer> list(String name, Function<Call, Answer> part, String... order) {
-        return all(name, part, Listing::ofPart, (call, all) -> Listing.merged(call, all, List.of(order)));
+        return all(
+                name,
+                part,
+                call -> Listing.ofPart(call, List.of(order)),
+                (call, all) -> Listing.merged(call, all, List.of(order)));
     }
 
     /**
@@ -171,8 +175,8 @@ public final class ScatterGather {
         return all(
                 name,
                 part,
-                Listing::ofWhole,
-                (call, all) -> Listing.merged(call, List.of(ClusterTotals.ofThings(all, List.of(key))), List.of(key)));
+                Listing::ofShared,
+                (call, all) -> Listing.shared(call, ClusterTotals.ofThings(all, List.of(key)), List.of(key)));
     }
 
     /** Returns a handler for one object that exists on all nodes, whose statistics are summed over the nodes. */
