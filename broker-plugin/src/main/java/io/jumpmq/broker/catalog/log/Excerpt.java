@@ -5,6 +5,8 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.ShovelBuffer;
+import io.jumpmq.broker.catalog.VirtualHost;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -14,7 +16,7 @@ import java.util.stream.Stream;
 
 /** Selects the part of the catalog on which a request's commands can be tried out, so that not all of it has to be copied. */
 final class Excerpt {
-    private static final Set<String> PLAIN_TYPES = Set.of("direct", "topic", "headers");
+    private static final Set<String> PLAIN_TYPES = Set.of("direct", "fanout", "topic", "headers");
 
     private Excerpt() {}
 
@@ -35,7 +37,7 @@ final class Excerpt {
                 vhosts.add(permit.vhost());
                 users.add(permit.user());
             } else {
-                return withoutUnreadBindings(catalog, commands);
+                return forAnyCommands(catalog, commands);
             }
         }
         List<Change> changes = new ArrayList<>(catalog.cluster().snapshot());
@@ -51,39 +53,83 @@ final class Excerpt {
         return changes;
     }
 
-    /**
-     * The whole catalog. If the commands delete nothing, it leaves out the bindings of queues to direct, topic and headers
-     * exchanges, except those that the commands name. They can fill most of the heap, and only a deletion depends on them. An
-     * auto-delete exchange keeps its bindings, because a change of a ring can take its last one.
-     */
-    private static List<Change> withoutUnreadBindings(Catalog catalog, List<Command> commands) {
-        List<Change> changes = catalog.snapshot();
-        if (!commands.stream().allMatch(Excerpt::deletesNoQueueBinding)) {
-            return changes;
-        }
-        Set<List<String>> named = new HashSet<>();
-        for (Command command : commands) {
-            if (command instanceof Command.Bind bind) {
-                named.add(List.of(bind.vhost(), bind.source(), bind.destination(), bind.key()));
+    /** The changes that rebuild as much of the catalog as is read to bind the buffers of shovels after a decision. */
+    static List<Change> forBuffers(Catalog catalog, List<Change> decided) {
+        Set<List<String>> read = new HashSet<>();
+        for (Change change : decided) {
+            if (change instanceof Change.ExchangeRedeclared redeclared) {
+                read.add(List.of(
+                        redeclared.declared().vhost(), redeclared.declared().name()));
+            } else if (change instanceof Change.BindingRemoved removed
+                    && isAutoDelete(catalog, removed.vhost(), removed.source())) {
+                read.add(List.of(removed.vhost(), removed.source()));
             }
         }
-        return changes.stream()
-                .filter(change -> !(change instanceof Change.BindingAdded binding)
-                        || binding.kind() != DestinationKind.QUEUE
-                        || !isPlain(catalog.requireVhost(binding.vhost()).requireExchange(binding.source()))
-                        || named.contains(
-                                List.of(binding.vhost(), binding.source(), binding.destination(), binding.key())))
-                .toList();
+        return withoutUnreadBindings(catalog, read);
     }
 
-    private static boolean isPlain(ExchangeRecord exchange) {
-        return !exchange.autoDelete() && PLAIN_TYPES.contains(exchange.type());
+    private static boolean isAutoDelete(Catalog catalog, String vhost, String name) {
+        VirtualHost home = catalog.vhost(vhost);
+        ExchangeRecord exchange = home == null ? null : home.exchange(name);
+        return exchange != null && exchange.autoDelete();
     }
 
+    private static List<Change> forAnyCommands(Catalog catalog, List<Command> commands) {
+        Set<List<String>> read = new HashSet<>();
+        for (Command command : commands) {
+            if (command instanceof Command.Bind bind) {
+                read.add(List.of(bind.vhost(), bind.source(), bind.destination(), bind.key()));
+            } else if (command instanceof Command.DeleteExchange delete) {
+                read.add(List.of(delete.vhost(), delete.name()));
+            } else if (command instanceof Command.RedeclareExchange redeclare) {
+                read.add(List.of(redeclare.vhost(), redeclare.declaration().name()));
+            } else if (!deletesNoQueueBinding(command)) {
+                return catalog.snapshot();
+            }
+        }
+        return withoutUnreadBindings(catalog, read);
+    }
+
+    /**
+     * The whole catalog, except for the bindings of queues to direct, fanout, topic and headers exchanges. They can fill most of
+     * the heap, and only a deletion depends on them. The bindings of shovels' buffers stay. So does one further binding of each
+     * auto-delete exchange, which would otherwise seem unused when it loses those.
+     *
+     * @param read the other bindings that stay: all those of a virtual host and an exchange, or only those that also have a
+     *     given destination and key
+     */
+    private static List<Change> withoutUnreadBindings(Catalog catalog, Set<List<String>> read) {
+        List<Change> changes = new ArrayList<>();
+        Set<ExchangeRecord> inUse = new HashSet<>();
+        for (Change change : catalog.snapshot()) {
+            if (change instanceof Change.BindingAdded binding && !isRead(binding, read)) {
+                ExchangeRecord source = catalog.requireVhost(binding.vhost()).requireExchange(binding.source());
+                if (!PLAIN_TYPES.contains(source.type()) || (source.autoDelete() && inUse.add(source))) {
+                    changes.add(change);
+                }
+            } else {
+                changes.add(change);
+            }
+        }
+        return changes;
+    }
+
+    private static boolean isRead(Change.BindingAdded binding, Set<List<String>> read) {
+        return binding.kind() != DestinationKind.QUEUE
+                || ShovelBuffer.isName(binding.destination())
+                || read.contains(List.of(binding.vhost(), binding.source()))
+                || read.contains(List.of(binding.vhost(), binding.source(), binding.destination(), binding.key()));
+    }
+
+    /** Apart from those of rings and of shovels' buffers. */
     private static boolean deletesNoQueueBinding(Command command) {
         return command instanceof Command.DeclareQueue
                 || command instanceof Command.DeclareExchange
-                || command instanceof Command.Bind
+                || command instanceof Command.ChangeQueue
+                || command instanceof Command.SetMemberWeights
+                || command instanceof Command.OverrideTenants
+                || command instanceof Command.SetShovel
+                || command instanceof Command.RecordWeight
                 || command instanceof Command.SetPolicy
                 || command instanceof Command.SetWeights
                 || command instanceof Command.RestoreRing
