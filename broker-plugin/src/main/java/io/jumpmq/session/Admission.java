@@ -15,6 +15,7 @@ import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.LimitException;
 import io.jumpmq.value.ReplyCode;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 
 /**
  * The record that a connection was let into a virtual host as a user. It provides that user's permissions, and counts
@@ -28,13 +29,17 @@ public record Admission(ConnectionContext context, Principal user, VirtualHost v
      * @param refusal the reply code to use if the user has no access
      * @throws AmqpException with that code, or a {@link LimitException} if a limit is reached
      */
-    public static Admission enter(ConnectionContext context, Principal user, VirtualHost vhost, ReplyCode refusal) {
+    public static Admission enter(PacedConnection<?> connection, Principal user, VirtualHost vhost, ReplyCode refusal) {
+        ConnectionContext context = connection.context();
         Broker broker = context.broker();
         if (!user.mayEnter(vhost.name())) {
             throw new AmqpException(
                     refusal, "access to vhost '" + vhost.name() + "' refused for user '" + user.name() + "'");
         }
-        ConnectionObjects objects = broker.heap().connect(vhost.name(), user);
+        Consumer<String> close =
+                reason -> context.loop().submit(connection::isolate, (Runnable) () -> connection.shutDown(reason));
+        ConnectionObjects objects =
+                broker.heap().connect(vhost.name(), user, context.peer().origin(), close);
         OptionalInt max = broker.clusterLoad().limits(user.name()).maxConnections();
         if (!broker.clusterLoad().userConnections().add(user.name(), max)) {
             objects.close();

@@ -2,6 +2,7 @@ package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -12,11 +13,14 @@ import io.jumpmq.broker.heap.HeapGuard;
 import io.jumpmq.broker.heap.HeapLevel;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.api.problems.HeapProblem;
+import io.jumpmq.security.Principal;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -156,6 +160,42 @@ class FullHeapTest {
 
         assertRefused("connection", () -> channel("app"));
         assertThat(channel("guest").isOpen()).isTrue();
+    }
+
+    @Test
+    void anAdministratorWhoLeaksConnectionsCanStillLogIn() throws Throwable {
+        Channel worker = channel("guest");
+        reach(HeapLevel.EXHAUSTED);
+
+        repeat(80, () -> channel("guest"));
+        Channel tool = channel("guest");
+        tool.queueDelete("leaked");
+        assertRefused("channel", () -> repeat(10, tool.getConnection()::createChannel));
+
+        // The user's part of the reserve holds 32 connections with a channel each, and 16 more are spare.
+        await().until(() -> connections.stream().filter(Connection::isOpen).count() <= 1 + 32 + 16);
+        assertThat(connections.get(40).getCloseReason()).hasMessageContaining("room for another administrator's login");
+        worker.queueDelete("leaked");
+    }
+
+    @Test
+    void aLoginClosesASpareConnectionOfTheClientThatHasTheMost() {
+        Principal administrator = Objects.requireNonNull(broker.catalog().user("guest"));
+        List<String> closed = new ArrayList<>();
+        Consumer<String> logIn = host -> broker.heap().connect("/", administrator, host, reason -> closed.add(host));
+        reach(HeapLevel.FULL);
+        IntStream.range(0, 100).forEach(i -> logIn.accept("application"));
+
+        logIn.accept("operator");
+        IntStream.range(0, 100).forEach(i -> logIn.accept("application"));
+        assertThat(closed).containsOnly("application");
+
+        // Once the heap has had room, they are ordinary connections.
+        closed.clear();
+        reach(HeapLevel.HIGH);
+        reach(HeapLevel.FULL);
+        IntStream.range(0, 50).forEach(i -> logIn.accept("operator"));
+        assertThat(closed).isEmpty();
     }
 
     @Test

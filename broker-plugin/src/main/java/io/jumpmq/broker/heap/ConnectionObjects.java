@@ -26,7 +26,20 @@ public final class ConnectionObjects {
      * @throws HeapFullException with this code, if it has not
      */
     public void requireRoom(ObjectKind kind, ReplyCode refusal) {
-        guard.requireRoom(kind, refusal, user, typicalBytes, isAdministrator);
+        guard.requireRoom(kind, refusal, this);
+    }
+
+    UserObjects user() {
+        return user;
+    }
+
+    boolean isAdministrator() {
+        return isAdministrator;
+    }
+
+    /** What its channels, consumers and links would take at their typical sizes. */
+    long typicalBytes() {
+        return typicalBytes;
     }
 
     /** Counts new objects, or ended ones if the number is negative. It has no effect after {@link #close}. */
@@ -48,7 +61,7 @@ public final class ConnectionObjects {
                 add(kind, -counts.getOrDefault(kind, 0));
             }
             isClosed = true;
-            guard.forgetIfGone(user);
+            guard.closed(this);
         }
     }
 }

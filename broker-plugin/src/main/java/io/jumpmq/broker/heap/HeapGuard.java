@@ -17,6 +17,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The heap between the levels {@code FULL} and {@code EXHAUSTED} is the <i>reserve</i>. It is for connections, with their
  * channels, consumers and temporary queues, and for an operator's policies and users. Each user and each connection gets only
- * a part of it, so that an application which leaks such objects cannot lock out the others.
+ * a part of it, so that an application which leaks such objects cannot lock out the others. An administrator who has used
+ * up that part still gets {@link SpareConnections}.
  */
 public final class HeapGuard implements CommandGate {
     /** A user's part of the reserve is the heap divided by this, for its connections and again for its declarations. */
@@ -34,6 +37,9 @@ public final class HeapGuard implements CommandGate {
 
     /** A connection whose channels and consumers take the heap divided by this gets no more from the reserve. */
     private static final int CONNECTION_DIVISOR = 128;
+
+    /** What a spare connection's channels, consumers and links may take. It is enough for a tool. */
+    private static final long SPARE_BYTES = 16_000;
 
     /** Objects and messages together may fill this much of the heap. The collector needs the rest. */
     private static final int USABLE_PERCENT = 92;
@@ -46,6 +52,10 @@ public final class HeapGuard implements CommandGate {
 
     private static final long WORD_BYTES = 200;
 
+    private static final String DISPLACED =
+            "not enough memory: the heap is full, and this connection was closed to make room"
+                    + " for another administrator's login. Delete or close the objects that 'jumpmq problems' names";
+
     /** What the objects of this node take. {@code heapBytes} is 0 if nothing measures the heap. */
     public record Usage(HeapLevel level, long objectBytes, long heapBytes) {}
 
@@ -56,6 +66,7 @@ public final class HeapGuard implements CommandGate {
     private final MemoryBudget messages;
     private final Creations creations;
     private final Map<List<String>, UserObjects> users = new ConcurrentHashMap<>();
+    private final SpareConnections spare = new SpareConnections();
     private final AtomicLong createdBytes = new AtomicLong();
     private final AtomicLong extraBytes = new AtomicLong();
     private final AtomicLong wakeAtBytes = new AtomicLong(Long.MAX_VALUE);
@@ -80,6 +91,9 @@ public final class HeapGuard implements CommandGate {
             boolean fills = isFull(now.level) && !isFull(usage.level);
             usage = now;
             findFullest(fills);
+        }
+        if (!isFull(now.level)) {
+            spare.clear();
         }
         messages.confine(roomBytes());
     }
@@ -193,9 +207,11 @@ public final class HeapGuard implements CommandGate {
     /**
      * Begins to count a connection. The caller must close the result.
      *
-     * @throws HeapFullException if the heap has no room for the connection
+     * @param origin see {@link io.jumpmq.security.Peer#origin}
+     * @param close asks the connection to close, from any thread; see {@link SpareConnections}
+     * @throws HeapFullException if the heap has no room for the connection, and its user is not an administrator
      */
-    public ConnectionObjects connect(String vhost, Principal user) {
+    public ConnectionObjects connect(String vhost, Principal user, Object origin, Consumer<String> close) {
         UserObjects all = users.compute(List.of(vhost, user.name()), (key, known) -> {
             UserObjects its = known == null ? new UserObjects(vhost, user.name()) : known;
             its.add(ObjectKind.CONNECTION, 1);
@@ -203,6 +219,12 @@ public final class HeapGuard implements CommandGate {
         });
         ConnectionObjects connection =
                 new ConnectionObjects(this, all, user.tags().contains(User.ADMINISTRATOR));
+        Usage here = usage;
+        if (connection.isAdministrator()
+                && isFull(here.level)
+                && all.bytesSinceMark() + SPARE_BYTES > here.heapBytes / USER_DIVISOR) {
+            spare.add(connection, List.of(user.name(), origin), () -> close.accept(DISPLACED));
+        }
         try {
             connection.requireRoom(ObjectKind.CONNECTION, ReplyCode.NOT_ALLOWED);
         } catch (HeapFullException e) {
@@ -213,14 +235,15 @@ public final class HeapGuard implements CommandGate {
         return connection;
     }
 
-    void forgetIfGone(UserObjects user) {
+    void closed(ConnectionObjects connection) {
+        spare.remove(connection);
+        UserObjects user = connection.user();
         users.computeIfPresent(
                 List.of(user.vhost(), user.name()),
                 (key, known) -> known.count(ObjectKind.CONNECTION) == 0 ? null : known);
     }
 
-    void requireRoom(
-            ObjectKind kind, ReplyCode refusal, UserObjects user, long connectionBytes, boolean isAdministrator) {
+    void requireRoom(ObjectKind kind, ReplyCode refusal, ConnectionObjects connection) {
         Usage here = usage;
         // A consumer also takes memory on the node of its queue, whereas a connection or channel takes none elsewhere.
         boolean isLocal = kind == ObjectKind.CONNECTION || kind == ObjectKind.CHANNEL;
@@ -228,10 +251,10 @@ public final class HeapGuard implements CommandGate {
         if (!isFull(limiting.level) || here.heapBytes == 0) {
             return;
         }
-        boolean fits = (limiting.level == HeapLevel.FULL || isAdministrator)
-                && user.bytesSinceMark() <= here.heapBytes / USER_DIVISOR
-                && connectionBytes <= here.heapBytes / CONNECTION_DIVISOR;
-        if (!fits) {
+        boolean fits = (limiting.level == HeapLevel.FULL || connection.isAdministrator())
+                && connection.user().bytesSinceMark() <= here.heapBytes / USER_DIVISOR
+                && connection.typicalBytes() <= here.heapBytes / CONNECTION_DIVISOR;
+        if (!fits && !(connection.typicalBytes() < SPARE_BYTES && spare.contains(connection))) {
             throw refusal(refusal, kind, limiting.node);
         }
     }
@@ -290,6 +313,35 @@ public final class HeapGuard implements CommandGate {
                             addedBytes >> 20,
                             Math.max(0, HeapLevel.FULL.bytes(here.heapBytes) - here.objectBytes) >> 20,
                             heapOptionFor(neededBytes)));
+        }
+    }
+
+    /** Only the exchanges and bindings count, because a copy of the catalog does not run its queues. */
+    @Override
+    public void admitCopy(Supplier<List<Change>> copy, String user) {
+        long roomBytes = roomBytes();
+        if (roomBytes == Long.MAX_VALUE || !Authors.isUser(user)) {
+            return;
+        }
+        long copyBytes = 0;
+        for (Change change : copy.get()) {
+            if (change instanceof Change.ExchangeDeclared) {
+                copyBytes += ObjectKind.EXCHANGE.typicalBytes();
+            } else if (change instanceof Change.BindingAdded) {
+                copyBytes += ObjectKind.BINDING.typicalBytes();
+            }
+        }
+        if (copyBytes > roomBytes) {
+            throw new HeapFullException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    String.format(
+                            Locale.ROOT,
+                            "not enough memory: checking this request against the existing exchanges and bindings needs about"
+                                    + " %,d MiB of the heap, and %,d MiB are left. Nothing was changed. Delete unused objects,"
+                                    + " or restart the node with %s",
+                            copyBytes >> 20,
+                            roomBytes >> 20,
+                            heapOptionFor(usage.objectBytes + copyBytes)));
         }
     }
 

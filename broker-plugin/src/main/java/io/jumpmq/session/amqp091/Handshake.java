@@ -161,7 +161,7 @@ sealed interface Handshake extends ConnectionState {
             if (vhost == null) {
                 throw new AmqpException(ReplyCode.NOT_ALLOWED, "vhost " + open.virtualHost() + " not found");
             }
-            Admission admission = Admission.enter(machine.context(), user, vhost, ReplyCode.NOT_ALLOWED);
+            Admission admission = Admission.enter(machine, user, vhost, ReplyCode.NOT_ALLOWED);
             machine.become(new OpenConnection(machine, client, tuning, admission));
             machine.send(0, new Method.ConnectionOpenOk());
             machine.context().listener().opened(user.name(), vhost.name());

@@ -205,7 +205,7 @@ sealed interface Handshake extends ConnectionState {
                 machine.context().listener().named(name);
             }
             VirtualHost vhost = vhost(open.getHostname());
-            Admission admission = Admission.enter(machine.context(), user, vhost, ReplyCode.ACCESS_REFUSED);
+            Admission admission = Admission.enter(machine, user, vhost, ReplyCode.ACCESS_REFUSED);
             machine.become(new OpenConnection(machine, mechanism, open, admission));
             machine.context().listener().opened(user.name(), admission.vhost().name());
         }
