@@ -9,6 +9,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.heap.HeapGuard;
 import io.jumpmq.broker.heap.HeapLevel;
 import io.jumpmq.broker.node.NodeId;
@@ -155,6 +156,53 @@ class FullHeapTest {
     }
 
     @Test
+    void aUserKeepsWhatItHadAndItsWorkersReconnect() throws Throwable {
+        repeat(50, () -> channel("app"));
+        reach(HeapLevel.FULL);
+
+        repeat(50, () -> channel("app").getConnection().close());
+        work("app");
+    }
+
+    @Test
+    void temporaryObjectsAreLimitedForEachConnectionAndForEachUser() throws Throwable {
+        Channel channel = channel("app");
+        String replies = channel.queueDeclare().getQueue();
+        reach(HeapLevel.FULL);
+
+        for (int i = 0; i < 32; i++) {
+            channel.queueBind(replies, "amq.direct", "key" + i);
+        }
+        assertRefused("binding", () -> channel.queueBind(replies, "amq.direct", "more"));
+        work("app");
+
+        Channel first = channel("other");
+        Channel second = channel("other");
+        repeat(20, first::queueDeclare);
+        assertRefused("queue", () -> repeat(20, second::queueDeclare));
+    }
+
+    @Test
+    void anExhaustedHeapRefusesTemporaryQueuesButNotTheCommandsOfTheBrokerItself() throws Exception {
+        Channel channel = channel("app");
+        reach(HeapLevel.EXHAUSTED);
+
+        assertRefused("queue", channel::queueDeclare);
+        Command own = new Command.DeclareQueue("/", "own", true, false, false, FieldTable.EMPTY, broker.operator());
+        assertThat(broker.commands().administer(List.of(own)).join()).isNotEmpty();
+    }
+
+    @Test
+    void anotherNodeThatIsExhaustedRefusesConsumersButNotConnections() throws Exception {
+        reach(HeapLevel.NORMAL);
+        declareOrders(channel("app"));
+        broker.heap().reportOthers(Map.of(NodeId.of(1, 2), HeapLevel.EXHAUSTED));
+
+        Channel channel = channel("app");
+        assertRefused("consumer", () -> channel.basicConsume("orders", (tag, message) -> {}, tag -> {}));
+    }
+
+    @Test
     void anExhaustedHeapAdmitsOnlyAdministrators() throws Exception {
         reach(HeapLevel.EXHAUSTED);
 
@@ -223,6 +271,34 @@ class FullHeapTest {
         broker.commands().importAll(queues.subList(0, 200), "guest").join();
         reach(HeapLevel.EXHAUSTED);
         broker.commands().importAll(queues.subList(0, 200), "guest").join();
+    }
+
+    @Test
+    void aRequestIsRefusedIfItsCopyOfTheCatalogCannotFit() throws Exception {
+        Channel channel = channel("app");
+        declareOrders(channel);
+        for (int i = 0; i < 2_000; i++) {
+            channel.queueBindNoWait("orders", "orders", "key" + i, null);
+        }
+        channel.queueDeclarePassive("orders");
+        Map<String, String> definition =
+                Map.of("src-uri", "amqp://", "dest-uri", "amqp://", "src-exchange", "amq.topic");
+        Command shovel = new Command.SetShovel(new Shovel("/", "s", "guest", FieldTable.of(definition)));
+        List<Command> file = List.of(new Command.SetGlobalParameter("name", "1"), shovel);
+        reach(HeapLevel.FULL);
+        broker.commands().importAll(file, "guest").join();
+
+        reach(HeapLevel.NORMAL);
+        for (int i = 0; i < 2_000; i++) {
+            channel.exchangeDeclareNoWait("e" + i, "topic", true, false, false, null);
+        }
+        channel.queueDeclarePassive("orders");
+        reach(HeapLevel.FULL);
+        assertThatThrownBy(() -> broker.commands().importAll(file, "guest").join())
+                .hasMessageContainingAll("existing exchanges and bindings", "-Xmx256m");
+        assertThatThrownBy(() ->
+                        broker.commands().administer(List.of(shovel), "guest").join())
+                .hasMessageContaining("existing exchanges and bindings");
     }
 
     @Test

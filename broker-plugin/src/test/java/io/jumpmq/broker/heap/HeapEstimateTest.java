@@ -18,15 +18,16 @@ class HeapEstimateTest {
 
     private long objects = 1;
     private long typical;
+    private long extra;
     private long garbage;
     private long burst;
 
     private void look(long afterMillis) {
         nowMillis += afterMillis;
-        Sample now = new Sample(nowMillis, (objects + burst + garbage) * PERCENT, typical * PERCENT, 0);
+        Sample now = new Sample(nowMillis, (objects + burst + garbage) * PERCENT, typical * PERCENT, extra * PERCENT);
         if (estimate.isDue(now)) {
             measurements++;
-            now = new Sample(nowMillis, (objects + burst) * PERCENT, typical * PERCENT, 0);
+            now = new Sample(nowMillis, (objects + burst) * PERCENT, typical * PERCENT, extra * PERCENT);
             estimate.measured(now);
         }
         level = estimate.usage(now).level();
@@ -125,6 +126,47 @@ class HeapEstimateTest {
         }
 
         assertThat(objects).isLessThanOrEqualTo(89);
+    }
+
+    @Test
+    void theSizeOfEarlierObjectsTellsWhenToMeasure() {
+        growTo(65);
+        while (!level.isAtLeast(HeapLevel.FULL)) {
+            objects += 4;
+            typical++;
+            // The collector's figure leads to one measurement, and then stays behind.
+            garbage = objects == 69 ? 20 : 69 - objects;
+            look(10);
+        }
+
+        assertThat(objects).isLessThanOrEqualTo(89);
+    }
+
+    @Test
+    void largeArgumentsExplainGrowth() {
+        objects = 85;
+        extra = 84;
+        look(10);
+
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+    }
+
+    @Test
+    void aHeapThatIsAboutToRunOutRefusesWithoutAConfirmation() {
+        estimate.measured(new Sample(0, 90 * PERCENT, 0, 0));
+        objects = 90;
+        look(10);
+
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+    }
+
+    @Test
+    void theMeasurementAtTheStartCountsAtOnce() {
+        estimate.measuredAtStart(new Sample(0, 85 * PERCENT, 0, 0));
+        objects = 85;
+        look(10);
+
+        assertThat(level).isEqualTo(HeapLevel.FULL);
     }
 
     @Test
