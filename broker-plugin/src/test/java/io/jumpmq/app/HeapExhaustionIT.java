@@ -26,6 +26,11 @@ class HeapExhaustionIT extends DrillScenario {
     private static final String IDLE = "idle";
     private static final int BATCH = 50;
 
+    private static final String SHOVELS = """
+            {"global_parameters": [{"name": "note", "value": 1}],
+             "parameters": [{"component": "shovel", "vhost": "/", "name": "copy", "value":
+               {"src-uri": "amqp://", "src-exchange": "amq.topic", "dest-uri": "amqp://", "dest-queue": "idle"}}]}""";
+
     private static final List<String> SERIAL = List.of(HEAP);
     private static final List<String> G1 =
             List.of("-Xmx128m", "-XX:-UseSerialGC", "-XX:+UseG1GC", "-XX:+ExplicitGCInvokesConcurrent");
@@ -173,6 +178,11 @@ class HeapExhaustionIT extends DrillScenario {
         if (leak != Leak.CHANNELS) { // That leak has used up its user's part of the reserve.
             assertServes(node);
         }
+        if (leak == Leak.BINDINGS) {
+            assertThat(node.status("POST", "definitions", SHOVELS))
+                    .as(node::log)
+                    .isBetween(200, 204);
+        }
         leaking.abort();
         restart(node);
         assertServes(node);
@@ -228,6 +238,8 @@ class HeapExhaustionIT extends DrillScenario {
             }
         });
         assertThat(refusal).hasStackTraceContaining("not enough memory for another queue: the heap of node 'n");
+        assertThat(paste("jumpmq ctl list_queues name messages consumers --uri=" + second.uri()))
+                .contains("leak-0", Q);
         publish(first, 10, 1);
         first.kill();
 
