@@ -32,6 +32,8 @@ public final class Census {
     private long failoverBytes;
     private @Nullable Group largest;
     private long largestBytes;
+    private @Nullable Group second;
+    private long secondBytes;
 
     Census(Catalog catalog, NodeId self, Iterable<UserObjects> users) {
         Map<NodeId, Long> inherited = new HashMap<>();
@@ -91,8 +93,13 @@ public final class Census {
     private void add(Group group, long bytes) {
         typicalBytes += bytes;
         if (bytes > largestBytes) {
+            secondBytes = largestBytes;
+            second = largest;
             largestBytes = bytes;
             largest = group;
+        } else if (bytes > secondBytes) {
+            secondBytes = bytes;
+            second = group;
         }
     }
 
@@ -113,5 +120,10 @@ public final class Census {
     /** The group that probably takes the most memory. */
     @Nullable Group largest() {
         return largest;
+    }
+
+    /** The second largest group, if it takes at least a tenth as much as the largest. A leak can be smaller than the needed objects. */
+    public @Nullable Group second() {
+        return secondBytes >= largestBytes / 10 ? second : null;
     }
 }

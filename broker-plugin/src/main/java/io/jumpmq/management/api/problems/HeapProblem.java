@@ -21,11 +21,16 @@ public final class HeapProblem {
     /** Null if the reader may not see it. */
     private final Census.@Nullable Group largest;
 
+    /** Null if it is small, or if the reader may not see both groups. */
+    private final Census.@Nullable Group second;
+
     /** @param isVisible whether the reader may see a virtual host; the empty name stands for what is outside them */
     public HeapProblem(Node node, Predicate<String> isVisible) {
         this.usage = node.broker().heap().usage();
         Census.Group group = node.broker().heap().largestGroup();
         this.largest = group != null && isVisible.test(group.vhost()) ? group : null;
+        Census.Group next = node.broker().heap().census().second();
+        this.second = largest != null && next != null && isVisible.test(next.vhost()) ? next : null;
     }
 
     static Optional<Map<String, @Nullable Object>> of(Node node, Predicate<String> isVisible) {
@@ -57,7 +62,13 @@ public final class HeapProblem {
                         usedMib,
                         heapMib,
                         HeapLevel.FULL.bytes(usage.heapBytes()) >> 20);
-        return largest == null ? state : state + " " + describe(largest);
+        if (usage.level() == HeapLevel.EXHAUSTED) {
+            state += " Only administrators can connect.";
+        }
+        if (largest != null) {
+            state += " The largest group is " + describe(largest);
+        }
+        return second == null ? state : state + " The second largest is " + describe(second);
     }
 
     private static String describe(Census.Group group) {
@@ -67,7 +78,7 @@ public final class HeapProblem {
                         + (group.kind() == ObjectKind.BINDING ? "one to '" : "'") + group.example() + "'";
         return String.format(
                 Locale.ROOT,
-                "The largest group is %,d %s%s%s.",
+                "%,d %s%s%s.",
                 group.count(),
                 group.count() == 1 ? group.kind().singular() : group.kind().plural(),
                 group.vhost().isEmpty() ? "" : " in vhost '" + group.vhost() + "'",
@@ -91,6 +102,9 @@ public final class HeapProblem {
                         case BINDING -> ", and unbind the unused ones, or delete their queue.";
                         default -> ", and delete the unused ones.";
                     };
+        }
+        if (second != null) {
+            first += " If it is the second group that grows, look for the leak there instead.";
         }
         return first + " If all are needed, restart the node with a larger heap: JUMPMQ_JAVA_OPTS="
                 + HeapGuard.heapOptionFor(usage.objectBytes()) + ".";
