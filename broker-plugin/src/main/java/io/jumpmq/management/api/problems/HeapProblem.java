@@ -47,6 +47,10 @@ public final class HeapProblem {
         return usage.level().isAtLeast(HeapLevel.FULL);
     }
 
+    private boolean isExhausted() {
+        return usage.level() == HeapLevel.EXHAUSTED;
+    }
+
     public String cause() {
         long usedMib = usage.objectBytes() >> 20;
         long heapMib = usage.heapBytes() >> 20;
@@ -62,7 +66,7 @@ public final class HeapProblem {
                         usedMib,
                         heapMib,
                         HeapLevel.FULL.bytes(usage.heapBytes()) >> 20);
-        if (usage.level() == HeapLevel.EXHAUSTED) {
+        if (isExhausted()) {
             state += " Only administrators can connect.";
         }
         if (largest != null) {
@@ -98,7 +102,11 @@ public final class HeapProblem {
             first = "Stop the application that leaks " + largest.kind().plural()
                     + switch (largest.kind()) {
                         case CONNECTION, CHANNEL, CONSUMER, LINK -> ".";
-                        case QUEUE -> ", and delete the unused ones. A policy with 'expires' deletes many at once.";
+                        case QUEUE ->
+                            ", and delete the unused ones. A policy with 'expires' deletes many at once"
+                                    + (isExhausted()
+                                            ? ", but you can add one only after a restart with a larger heap."
+                                            : ".");
                         case BINDING -> ", and unbind the unused ones, or delete their queue.";
                         default -> ", and delete the unused ones.";
                     };
