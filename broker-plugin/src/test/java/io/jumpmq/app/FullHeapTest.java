@@ -247,6 +247,36 @@ class FullHeapTest {
     }
 
     @Test
+    void theProblemSaysWhatAnExhaustedHeapRefuses() throws Throwable {
+        repeat(10, channel("app")::queueDeclare);
+        reach(HeapLevel.FULL);
+        HeapProblem full = new HeapProblem(server.running().node(), vhost -> true);
+        assertThat(full.cause()).doesNotContain("administrators");
+        assertThat(full.advice()).contains("deletes many at once.");
+
+        reach(HeapLevel.EXHAUSTED);
+        HeapProblem exhausted = new HeapProblem(server.running().node(), vhost -> true);
+        assertThat(exhausted.cause()).contains("Only administrators can connect.");
+        assertThat(exhausted.advice()).contains("only after a restart with a larger heap");
+    }
+
+    @Test
+    void theProblemAlsoNamesALeakThatIsSmallerThanTheNeededQueues() throws Throwable {
+        Channel declaring = channel("other");
+        repeat(40, declaring::queueDeclare);
+        reach(HeapLevel.HIGH);
+        assertThat(new HeapProblem(server.running().node(), vhost -> true).cause())
+                .doesNotContain("second");
+
+        repeat(99, channel("app").getConnection()::createChannel);
+
+        HeapProblem problem = new HeapProblem(server.running().node(), vhost -> true);
+        assertThat(problem.cause())
+                .contains("largest group is 40 queues", "second largest is 100 channels in vhost '/' of user 'app'.");
+        assertThat(problem.advice()).contains("the second group");
+    }
+
+    @Test
     void theFullestNodeCountsForAll() throws Exception {
         reach(HeapLevel.NORMAL);
         broker.heap().reportOthers(Map.of(NodeId.of(1, 2), HeapLevel.FULL));
