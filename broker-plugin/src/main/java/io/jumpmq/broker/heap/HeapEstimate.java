@@ -20,6 +20,12 @@ public final class HeapEstimate {
     /** What a node without objects takes. */
     private static final long BASE_BYTES = 12 << 20;
 
+    /** What a start leaves for the returning workers, in percent of the heap, even if an earlier release has overfilled it. */
+    private static final int LEAST_RESERVE = 3;
+
+    /** Beyond this percentage, further connections would end the node. */
+    private static final int END_OF_RESERVE = 96;
+
     /**
      * What is known about the heap without a measurement.
      *
@@ -46,12 +52,16 @@ public final class HeapEstimate {
     /** How many times their typical size the objects took that were added before the last measurement. */
     private double scale = 1;
 
+    /** Where {@link HeapLevel#EXHAUSTED} begins. */
+    private long exhaustedBytes;
+
     private long restMillis = FIRST_REST_MILLIS;
     private HeapLevel level = HeapLevel.NORMAL;
 
     public HeapEstimate(long heapBytes, long nowMillis) {
         this.heapBytes = heapBytes;
         this.stepBytes = heapBytes / 100;
+        this.exhaustedBytes = HeapLevel.EXHAUSTED.bytes(heapBytes);
         this.measured = new Sample(nowMillis, BASE_BYTES, 0, 0);
     }
 
@@ -61,7 +71,7 @@ public final class HeapEstimate {
         // The bound lags behind large objects until the next collection of the young generation.
         long likelyBytes = Math.max(now.boundBytes, measured.boundBytes + (long) (scale * growthBytes(now)));
         boolean mayHaveRisen = level != HeapLevel.EXHAUSTED
-                && likelyBytes >= Math.max(level.next().bytes(heapBytes), measured.boundBytes + stepBytes);
+                && likelyBytes >= Math.max(beginningOf(level.next()), measured.boundBytes + stepBytes);
         // A warning can wait for notable growth. A refusal cannot, because the new objects may be unusually large.
         if (mayHaveRisen && growthBytes(now) > (level == HeapLevel.NORMAL ? stepBytes : 0)) {
             return true;
@@ -79,14 +89,25 @@ public final class HeapEstimate {
 
     /** Takes a measurement from before any client could connect, which therefore includes no burst. */
     public void measuredAtStart(Sample exact) {
+        exhaustedBytes = Math.max(
+                exhaustedBytes, Math.min(exact.boundBytes + LEAST_RESERVE * stepBytes, END_OF_RESERVE * stepBytes));
         believe(exact, exact.boundBytes);
+    }
+
+    private long beginningOf(HeapLevel some) {
+        return some == HeapLevel.EXHAUSTED ? exhaustedBytes : some.bytes(heapBytes);
+    }
+
+    private HeapLevel levelOf(long bytes) {
+        return HeapLevel.of(
+                bytes < exhaustedBytes ? Math.min(bytes, HeapLevel.FULL.bytes(heapBytes)) : bytes, heapBytes);
     }
 
     /** Takes a measurement: a sample whose bound includes no garbage. */
     public void measured(Sample exact) {
         long growthBytes = growthBytes(exact);
         long explainedBytes = Math.max(0, believedBytes + growthBytes + stepBytes);
-        HeapLevel shown = HeapLevel.of(exact.boundBytes, heapBytes);
+        HeapLevel shown = levelOf(exact.boundBytes);
         boolean isConfirmed = exact.nowMillis - FIRST_REST_MILLIS >= doubtedSinceMillis
                 || (doubtedSinceMillis != Long.MAX_VALUE && growthBytes >= stepBytes / LARGEST_SCALE);
         if (growthBytes >= stepBytes / 2) {
@@ -110,7 +131,7 @@ public final class HeapEstimate {
         measured = exact;
         believedBytes = bytes;
         HeapLevel before = level;
-        HeapLevel reached = HeapLevel.of(bytes, heapBytes);
+        HeapLevel reached = levelOf(bytes);
         if (reached.isAtLeast(level)) {
             level = reached;
         } else {
@@ -120,7 +141,7 @@ public final class HeapEstimate {
     }
 
     private void lowerTo(long bytes) {
-        HeapLevel left = HeapLevel.of(bytes + 2 * stepBytes, heapBytes);
+        HeapLevel left = levelOf(bytes + 2 * stepBytes);
         if (!left.isAtLeast(level)) {
             level = left;
         }

@@ -170,6 +170,28 @@ class HeapEstimateTest {
     }
 
     @Test
+    void aNodeThatStartsBeyondItsReserveStillHasRoomForWorkers() {
+        estimate.measuredAtStart(new Sample(0, 90 * PERCENT, 0, 0));
+        objects = 90;
+        growTo(92);
+        pass(60);
+        assertThat(highest).isEqualTo(HeapLevel.FULL);
+
+        growTo(93);
+        pass(60);
+        assertThat(level).isEqualTo(HeapLevel.EXHAUSTED);
+    }
+
+    @Test
+    void aNodeThatStartsWithAlmostNoHeapHasNoReserve() {
+        estimate.measuredAtStart(new Sample(0, 96 * PERCENT, 0, 0));
+        objects = 96;
+        look(10);
+
+        assertThat(level).isEqualTo(HeapLevel.EXHAUSTED);
+    }
+
+    @Test
     void deletionsLowerTheLevelAtOnceAndALeakRaisesItAgain() {
         growTo(84);
         growTo(83);
