@@ -258,6 +258,10 @@ class FullHeapTest {
         HeapProblem exhausted = new HeapProblem(server.running().node(), vhost -> true);
         assertThat(exhausted.cause()).contains("Only administrators can connect.");
         assertThat(exhausted.advice()).contains("only after a restart with a larger heap");
+
+        broker.heap().report(new HeapGuard.Usage(HeapLevel.FULL, HEAP / 100 * 93, HEAP));
+        assertThat(new HeapProblem(server.running().node(), vhost -> true).advice())
+                .contains("only after a restart with a larger heap");
     }
 
     @Test

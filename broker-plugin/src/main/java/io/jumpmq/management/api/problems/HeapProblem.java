@@ -51,6 +51,11 @@ public final class HeapProblem {
         return usage.level() == HeapLevel.EXHAUSTED;
     }
 
+    /** A node that has started with an overfilled heap may still accept a policy, but takes minutes to apply it. */
+    private boolean lacksRoomToDelete() {
+        return isExhausted() || usage.objectBytes() >= HeapLevel.EXHAUSTED.bytes(usage.heapBytes());
+    }
+
     public String cause() {
         long usedMib = usage.objectBytes() >> 20;
         long heapMib = usage.heapBytes() >> 20;
@@ -104,8 +109,8 @@ public final class HeapProblem {
                         case CONNECTION, CHANNEL, CONSUMER, LINK -> ".";
                         case QUEUE ->
                             ", and delete the unused ones. A policy with 'expires' deletes many at once"
-                                    + (isExhausted()
-                                            ? ", but you can add one only after a restart with a larger heap."
+                                    + (lacksRoomToDelete()
+                                            ? ", but add one only after a restart with a larger heap."
                                             : ".");
                         case BINDING -> ", and unbind the unused ones, or delete their queue.";
                         default -> ", and delete the unused ones.";
