@@ -115,7 +115,7 @@ function troubleMark(destination, shape, ownRuns) {
             "g",
             { class: "sign", transform: `translate(${point((OUTER + INNER) / 2, (from + to) / 2)})` },
             svg("circle", { r: SIGN_RADIUS }),
-            svg("text", { y: 6, "text-anchor": "middle" }, "!"),
+            svg("path", { d: "M0 -5V1M0 5.5V5.6" }),
         ),
     );
 }
