@@ -281,7 +281,7 @@ const scenarios = {
       await window.visit('rings', '/', 'shipments');
       await page.locator('.banner.critical', {hasText: `Queue ${destination}: no consumers.`}).waitFor();
       await page.locator('.troubles', {hasText: `${destination}: no consumers`}).waitFor();
-      assert.deepStrictEqual(await page.locator('.ring .trouble .sign').allTextContents(), ['!']);
+      assert.strictEqual(await page.locator('.ring .trouble .sign path').count(), 1);
       assert.match(await page.locator('.ring').getAttribute('aria-label'), new RegExp(`${destination} 16.7\\s% \\(no consumers\\)`));
       assert.strictEqual(await green.count(), 5);
       await page.screenshot({path: path.join(shots, `ring-problems-${width}.png`)});
