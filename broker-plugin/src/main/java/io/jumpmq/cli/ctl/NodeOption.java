@@ -1,6 +1,5 @@
 package io.jumpmq.cli.ctl;
 
-import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import java.util.List;
@@ -21,7 +20,7 @@ final class NodeOption {
             paramLabel = "NODE",
             description = "The node that you expect to answer; only --uri selects the node. A verb that changes"
                     + " something fails unless NODE is that node's name or 'rabbit', alone or with that node's host."
-                    + " Other verbs warn, and fail only for another node of the same cluster. Default: " + VARIABLE
+                    + " Other verbs fail only for another node of the same cluster. Default: " + VARIABLE
                     + ", for a change on localhost without --uri.")
     private @Nullable String node;
 
@@ -41,8 +40,8 @@ final class NodeOption {
         }
     }
 
-    /** Warns if the answer will not come from the named node. Without the option, it creates no client. */
-    void checkBeforeReading(Supplier<ManagementClient> client, Console console) {
+    /** Refuses the name of another node of the cluster. Without the option, it creates no client. */
+    void checkBeforeReading(Supplier<ManagementClient> client) {
         if (node == null) {
             return;
         }
@@ -53,9 +52,6 @@ final class NodeOption {
             return; // The verb waits for the node, does not need it, or reports the failure itself.
         }
         refusePeer(client.get(), answering, node);
-        if (!answering.isCalled(node)) {
-            console.printError("Warning: " + mismatch(answering, node, "--node"));
-        }
     }
 
     private static void require(ManagementClient client, String given, String source) {

@@ -193,7 +193,7 @@ public abstract class VerbCommand implements Callable<Integer> {
                 connect.preferLocalLogin();
             }
             if (onlyReads(verb)) {
-                node.checkBeforeReading(this::client, console);
+                node.checkBeforeReading(this::client);
             } else {
                 node.checkBeforeChange(client(), isGiven("--uri"), System.getenv());
             }

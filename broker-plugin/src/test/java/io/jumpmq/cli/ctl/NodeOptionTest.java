@@ -86,11 +86,11 @@ class NodeOptionTest {
     }
 
     @Test
-    void aReadingVerbAnswersWithAWarning() {
+    void aReadingVerbAnswersUnderAnyName() {
         CommandLineRun run = run("ctl -n rabbit@staging -q list_vhosts");
 
         assertThat(run.out()).isEqualTo("name\n/\n");
-        assertThat(run.err()).startsWith("Warning: --node names rabbit@staging");
+        assertThat(run.err()).isEmpty();
         assertThat(run.code()).isZero();
     }
 
