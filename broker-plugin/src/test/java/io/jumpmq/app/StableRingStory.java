@@ -91,6 +91,9 @@ final class StableRingStory extends Story {
     /** The queues whose weights the operator has set since the export. */
     private final Set<String> setByOperator = new HashSet<>();
 
+    /** A wait chooses a node for each poll, so that choice must not shift the story's other draws. */
+    private final Random nodeChoice = new Random(random.nextLong());
+
     private RingRecord ring;
     private ObjectNode file;
 
@@ -501,7 +504,8 @@ final class StableRingStory extends Story {
     }
 
     private JumpMq anyNode() {
-        return pick(site.running());
+        List<JumpMq> running = site.running();
+        return running.get(nodeChoice.nextInt(running.size()));
     }
 
     private Api operator() {
