@@ -51,7 +51,7 @@ final class ApplicationObjects {
         CONSUMER_TIMEOUT,
         /** The operator sets the argument once a row offers that. */
         WHEN_ADVISED,
-        /** Nobody knows how long the messages wait, so the operator follows the rest of each row's advice. */
+        /** The operator does not know how long the messages wait, and so follows the rest of each row's advice. */
         NEVER
     }
 

@@ -8,7 +8,7 @@ import io.jumpmq.app.CapturedLog;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an operator is told about weights that binds undo. The ring {@code x} has the queues a, b and c, with weight 10. */
+/** What the broker reports about weights that binds undo. The ring {@code x} has the queues a, b and c, with weight 10. */
 class UndoneWeightTest extends BrokerScene {
     private static final String UNDONE = "weight_undone";
     private static final String RETURNS = "load_definitions binds these queues";

@@ -9,7 +9,7 @@ public record Author(Role role, String name) {
     /** An operator whose name is not recorded. */
     public static final Author OPERATOR = new Author(Role.OPERATOR, "");
 
-    /** A definitions file. The catalog adds the name of whoever imports it. */
+    /** A definitions file. The catalog adds the name of the user who imports it. */
     public static final Author FILE = new Author(Role.FILE, "");
 
     /** The kinds of author. Their names are stored. */

@@ -6,7 +6,7 @@ package io.jumpmq.broker.catalog;
  *
  * @param weight 0 if the author has taken the destination off the ring
  * @param ringEpoch the ring's epoch before the change
- * @param binder who has last changed the weight by a bind since, even by one that is still deferred; empty if nobody has
+ * @param binder the author of the last bind that has changed the weight since, even a deferred one; empty if no bind has
  */
 public record AuthoredWeight(
         DestinationKind kind, String destination, int weight, Author author, long ringEpoch, String binder) {
@@ -18,7 +18,7 @@ public record AuthoredWeight(
         return current > 0 && current != weight && author.role() != Author.Role.BROKER;
     }
 
-    /** Whether the broker has retired the queue, and nobody has bound it since. */
+    /** Whether the broker has retired the queue, and no bind has put it back since. */
     public boolean isRetiredByBroker() {
         return author.role() == Author.Role.BROKER && binder.isEmpty();
     }

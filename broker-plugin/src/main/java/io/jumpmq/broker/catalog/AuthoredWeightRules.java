@@ -120,7 +120,7 @@ public final class AuthoredWeightRules {
         }
     }
 
-    /** A queue that has left the ring earlier only moves its messages, so whoever took it off remains the author. */
+    /** A queue that has left the ring earlier only moves its messages, so its weight keeps the earlier author. */
     private void retire(Change change) {
         if (!(change instanceof Change.RetirementSet set)) {
             return;

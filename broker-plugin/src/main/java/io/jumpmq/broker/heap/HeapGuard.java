@@ -83,7 +83,7 @@ public final class HeapGuard implements CommandGate {
         this.fullest = new Fullest(self, HeapLevel.NORMAL);
     }
 
-    // What the guard is told.
+    // Reports to the guard.
 
     /** Sets the state of this node's heap. Messages then get no more memory than the objects leave. */
     public void report(Usage now) {

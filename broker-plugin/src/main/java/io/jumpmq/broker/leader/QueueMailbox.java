@@ -125,7 +125,7 @@ final class QueueMailbox {
         }
     }
 
-    /** As {@link #settle(Settling, Runnable, Runnable)}, if nobody waits for the end. */
+    /** As {@link #settle(Settling, Runnable, Runnable)}, for a caller that does not wait for the end. */
     void settle(Settling settling) {
         settle(settling, () -> {}, () -> {});
     }
