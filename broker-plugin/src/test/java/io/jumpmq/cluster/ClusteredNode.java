@@ -84,7 +84,7 @@ final class ClusteredNode {
         this.history = history;
         this.random = random;
         this.commitsPerSnapshot = commitsPerSnapshot;
-        this.raftStore = new SimulatedRaftStore(invariants, new NodeName("n" + place), flaws);
+        this.raftStore = new SimulatedRaftStore(invariants, new RaftNodeName("n" + place), flaws);
     }
 
     String name() {

@@ -26,23 +26,23 @@ final class CommandLog implements StateMachine {
      * The operation that a new leader appends. Each is a distinct object, so that the operations of two terms can be
      * told apart.
      */
-    private record NewTerm(NodeName leader, long number) {}
+    private record NewTerm(RaftNodeName leader, long number) {}
 
-    private record Chunk(List<Command> commands) {}
+    private record Chunk(List<RaftAppend> commands) {}
 
-    private final NodeName node;
+    private final RaftNodeName node;
     private final Set<Flaw> flaws;
     private final SimulatedRaftStore store;
     private final RaftInvariants invariants;
     private final Runnable onEntry;
-    private final List<Command> commands = new ArrayList<>();
+    private final List<RaftAppend> commands = new ArrayList<>();
     private final List<Long> digests = new ArrayList<>(List.of(0L));
-    private final Map<Command, Integer> positions = new HashMap<>();
-    private @Nullable Command overtaken;
+    private final Map<RaftAppend, Integer> positions = new HashMap<>();
+    private @Nullable RaftAppend overtaken;
     private long newTerms;
     private int entriesSinceSnapshot;
 
-    CommandLog(NodeName node, SimulatedRaftStore store, RaftInvariants invariants, Set<Flaw> flaws, Runnable onEntry) {
+    CommandLog(RaftNodeName node, SimulatedRaftStore store, RaftInvariants invariants, Set<Flaw> flaws, Runnable onEntry) {
         this.onEntry = onEntry;
         this.node = node;
         this.store = store;
@@ -64,7 +64,7 @@ final class CommandLog implements StateMachine {
         return new Content(size, digests.get(size));
     }
 
-    boolean isAt(int position, Command command) {
+    boolean isAt(int position, RaftAppend command) {
         return position < commands.size() && commands.get(position).equals(command);
     }
 
@@ -80,10 +80,10 @@ final class CommandLog implements StateMachine {
         invariants.applied(node, index, store, operation);
         entriesSinceSnapshot++;
         onEntry.run();
-        return operation instanceof Command command ? apply(command) : content();
+        return operation instanceof RaftAppend command ? apply(command) : content();
     }
 
-    private int apply(Command command) {
+    private int apply(RaftAppend command) {
         if (flaws.contains(Flaw.OUT_OF_ORDER)
                 && overtaken == null
                 && node.name().equals("n2")) {
@@ -97,7 +97,7 @@ final class CommandLog implements StateMachine {
         return position;
     }
 
-    private int append(Command command) {
+    private int append(RaftAppend command) {
         Integer known = positions.get(command);
         if (known != null && !flaws.contains(Flaw.FORGOTTEN_REQUESTS)) {
             return known;

@@ -40,19 +40,19 @@ class DivergeTest {
 
     private static void diverge(long seed, Set<Flaw> flaws) {
         SplittableRandom random = new SplittableRandom(seed);
-        SimulatedNetwork.Kind kind = new SimulatedNetwork.Kind(random.nextBoolean(), random.nextBoolean());
+        SimulatedRaftNetwork.Kind kind = new SimulatedRaftNetwork.Kind(random.nextBoolean(), random.nextBoolean());
         SimulatedCluster cluster = new SimulatedCluster(3, 10 + random.nextInt(100), random.split(), kind, flaws);
-        cluster.network().weather(new SimulatedNetwork.Weather(0, 0, 1 + random.nextInt(40), 0, 1));
-        History history = new History(cluster.invariants());
+        cluster.network().weather(new SimulatedRaftNetwork.Weather(0, 0, 1 + random.nextInt(40), 0, 1));
+        RaftHistory history = new RaftHistory(cluster.invariants());
         Reader reader = new Reader(cluster, history, random.split());
-        SimulatedNode former = cluster.awaitLeader();
+        SimulatedRaftNode former = cluster.awaitLeader();
         append(cluster, former, 0, 10);
         cluster.converge(10_000);
         reader.read();
 
         cluster.network().isolate(former.name());
         append(cluster, former, 1, 20);
-        SimulatedNode successor = cluster.await(node -> node != former && node.isLeader());
+        SimulatedRaftNode successor = cluster.await(node -> node != former && node.isLeader());
         append(cluster, successor, 2, 10);
         cluster.run(random.nextInt(4000));
         cluster.network().mend();
@@ -62,15 +62,15 @@ class DivergeTest {
 
         CommandLog agreed = cluster.awaitLeader().commands();
         assertThat(agreed.content().size()).isEqualTo(20);
-        assertThat(agreed.isAt(19, new Command(2, 9))).isTrue();
+        assertThat(agreed.isAt(19, new RaftAppend(2, 9))).isTrue();
         history.checkAgainst(agreed);
         cluster.invariants().check();
         assertThat(history.answers()).isGreaterThan(20);
     }
 
-    private static void append(SimulatedCluster cluster, SimulatedNode node, int client, int count) {
+    private static void append(SimulatedCluster cluster, SimulatedRaftNode node, int client, int count) {
         for (int i = 0; i < count; i++) {
-            node.append(new Command(client, i), Answer.ignored());
+            node.append(new RaftAppend(client, i), RaftAnswer.ignored());
             cluster.run(5);
         }
     }
@@ -78,11 +78,11 @@ class DivergeTest {
     /** Continuously reads from every node that accepts reads. */
     private static final class Reader {
         private final SimulatedCluster cluster;
-        private final History history;
+        private final RaftHistory history;
         private final SplittableRandom random;
         private boolean stopped;
 
-        Reader(SimulatedCluster cluster, History history, SplittableRandom random) {
+        Reader(SimulatedCluster cluster, RaftHistory history, SplittableRandom random) {
             this.cluster = cluster;
             this.history = history;
             this.random = random;

@@ -18,15 +18,15 @@ import org.junit.jupiter.api.Test;
  * regression.
  */
 class EngineFaultsTest {
-    private static final SimulatedNetwork.Kind WAITING = new SimulatedNetwork.Kind(true, true);
+    private static final SimulatedRaftNetwork.Kind WAITING = new SimulatedRaftNetwork.Kind(true, true);
 
     @Test
     void responseOfAnEarlierTermIsNotCounted() {
         SimulatedCluster cluster = new SimulatedCluster(5, 1000, new SplittableRandom(1), WAITING, Flaw.none());
-        SimulatedNode first = cluster.awaitLeader();
-        List<SimulatedNode> others =
+        SimulatedRaftNode first = cluster.awaitLeader();
+        List<SimulatedRaftNode> others =
                 cluster.nodes().stream().filter(node -> node != first).toList();
-        SimulatedNode late = others.get(0);
+        SimulatedRaftNode late = others.get(0);
         cluster.run(1000);
 
         // One follower has the leader's new entries, and its answers are delayed for long.
@@ -39,7 +39,7 @@ class EngineFaultsTest {
         // follower.
         others.subList(1, 4).forEach(node -> cluster.network().cutBoth(late.name(), node.name()));
         cluster.network().cut(first.name(), late.name());
-        SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
+        SimulatedRaftNode second = cluster.await(node -> others.contains(node) && node.isLeader());
         others.subList(1, 4).forEach(node -> cluster.network().mendBoth(first.name(), node.name()));
         others.subList(1, 4).forEach(node -> cluster.network().mendBoth(late.name(), node.name()));
         cluster.run(5000);
@@ -48,7 +48,7 @@ class EngineFaultsTest {
         second.transferLeadership(first.name());
         cluster.await(node -> node == first && node.isLeader());
         cluster.run(1000);
-        List<SimulatedNode> far =
+        List<SimulatedRaftNode> far =
                 others.stream().filter(node -> node != others.get(3)).toList();
         far.forEach(node -> cluster.network().cut(first.name(), node.name()));
         far.forEach(node -> cluster.network().cutBoth(others.get(3).name(), node.name()));
@@ -69,8 +69,8 @@ class EngineFaultsTest {
 
     private static void halfOfFourVoters(Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(4, 1000, new SplittableRandom(1), WAITING, flaws);
-        SimulatedNode first = cluster.awaitLeader();
-        List<SimulatedNode> others =
+        SimulatedRaftNode first = cluster.awaitLeader();
+        List<SimulatedRaftNode> others =
                 cluster.nodes().stream().filter(node -> node != first).toList();
         cluster.run(1500);
 
@@ -79,8 +79,8 @@ class EngineFaultsTest {
         first.change(others.get(0).name(), MembershipChangeMode.REMOVE_MEMBER);
 
         // The others elect a second leader. It and its one remaining follower are half of the four voters.
-        SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
-        SimulatedNode voter = others.stream()
+        SimulatedRaftNode second = cluster.await(node -> others.contains(node) && node.isLeader());
+        SimulatedRaftNode voter = others.stream()
                 .filter(node -> node != second && node != others.get(0))
                 .findFirst()
                 .orElseThrow();
@@ -103,12 +103,12 @@ class EngineFaultsTest {
 
     private static void candidateThatIsNoVoter(Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(4, 1000, new SplittableRandom(1), WAITING, flaws);
-        SimulatedNode leaving = cluster.awaitLeader();
-        List<SimulatedNode> others =
+        SimulatedRaftNode leaving = cluster.awaitLeader();
+        List<SimulatedRaftNode> others =
                 cluster.nodes().stream().filter(node -> node != leaving).toList();
-        SimulatedNode informed = others.get(0);
-        SimulatedNode voter = others.get(1);
-        SimulatedNode voterToo = others.get(2);
+        SimulatedRaftNode informed = others.get(0);
+        SimulatedRaftNode voter = others.get(1);
+        SimulatedRaftNode voterToo = others.get(2);
         cluster.run(1500);
 
         // A leader removes itself, and only one of the other three learns of it.
@@ -140,10 +140,10 @@ class EngineFaultsTest {
 
     private static void failedFlush(long seed) {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(seed), WAITING, Flaw.none());
-        SimulatedNode leader = cluster.awaitLeader();
-        List<SimulatedNode> others =
+        SimulatedRaftNode leader = cluster.awaitLeader();
+        List<SimulatedRaftNode> others =
                 cluster.nodes().stream().filter(node -> node != leader).toList();
-        SimulatedNode failing = others.get(0);
+        SimulatedRaftNode failing = others.get(0);
         cluster.run(1500);
 
         // An entry is written, the flush fails, and the leader sends it again.
@@ -165,9 +165,9 @@ class EngineFaultsTest {
     @Test
     void aSecondReadSeesTheCommandsCommittedSinceTheFirst() {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), WAITING, Flaw.none());
-        History history = new History(cluster.invariants());
-        SimulatedNode first = cluster.awaitLeader();
-        List<SimulatedNode> others =
+        RaftHistory history = new RaftHistory(cluster.invariants());
+        SimulatedRaftNode first = cluster.awaitLeader();
+        List<SimulatedRaftNode> others =
                 cluster.nodes().stream().filter(node -> node != first).toList();
         append(first, 1, 1);
         cluster.run(1500);
@@ -177,8 +177,8 @@ class EngineFaultsTest {
         first.read(history.reader());
         cluster.run(100);
         first.transferLeadership(others.get(0).name());
-        SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
-        second.append(new Command(2, 0), history.appender(new Command(2, 0)));
+        SimulatedRaftNode second = cluster.await(node -> others.contains(node) && node.isLeader());
+        second.append(new RaftAppend(2, 0), history.appender(new RaftAppend(2, 0)));
         cluster.run(100);
         assertThat(history.seen()).isEqualTo(2);
 
@@ -196,9 +196,9 @@ class EngineFaultsTest {
 
     private static boolean installsWholeSnapshot(Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(3, 30, new SplittableRandom(1), WAITING, flaws);
-        SimulatedNode first = cluster.nodes().get(0);
-        SimulatedNode second = cluster.nodes().get(1);
-        SimulatedNode behind = cluster.nodes().get(2);
+        SimulatedRaftNode first = cluster.nodes().get(0);
+        SimulatedRaftNode second = cluster.nodes().get(1);
+        SimulatedRaftNode behind = cluster.nodes().get(2);
         cluster.awaitLeader().transferLeadership(first.name());
         cluster.await(node -> node == first && node.isLeader());
         cluster.run(1500);
@@ -224,15 +224,15 @@ class EngineFaultsTest {
         return behind.commands().content().equals(second.commands().content());
     }
 
-    private static boolean collectsInTermOf(SimulatedNode node, SimulatedNode leader) {
+    private static boolean collectsInTermOf(SimulatedRaftNode node, SimulatedRaftNode leader) {
         SnapshotChunkCollector collector = node.state().snapshotChunkCollector();
         return collector != null
                 && collector.getTransferTerm() == leader.state().term();
     }
 
-    private static void append(SimulatedNode node, int client, int count) {
+    private static void append(SimulatedRaftNode node, int client, int count) {
         for (int i = 0; i < count; i++) {
-            node.append(new Command(client, i), Answer.ignored());
+            node.append(new RaftAppend(client, i), RaftAnswer.ignored());
         }
     }
 }

@@ -17,23 +17,23 @@ import org.junit.jupiter.api.Test;
  * majority is up.
  */
 class EngineStallsTest {
-    private static final SimulatedNetwork.Kind LOSING = new SimulatedNetwork.Kind(true, false);
+    private static final SimulatedRaftNetwork.Kind LOSING = new SimulatedRaftNetwork.Kind(true, false);
 
     @Test
     void uncommittedEntriesAfterASnapshotAreReplaced() {
         SimulatedCluster cluster = new SimulatedCluster(3, 10, new SplittableRandom(1), LOSING, Flaw.none());
-        SimulatedNode first = cluster.awaitLeader();
-        List<SimulatedNode> others = others(cluster, first);
+        SimulatedRaftNode first = cluster.awaitLeader();
+        List<SimulatedRaftNode> others = others(cluster, first);
         for (int i = 0; i < 9; i++) {
-            first.append(new Command(1, i), Answer.ignored());
+            first.append(new RaftAppend(1, i), RaftAnswer.ignored());
             cluster.run(1500);
         }
         assertThat(first.store().snapshotIndex()).isEqualTo(10);
 
         cluster.network().isolate(first.name());
-        first.append(new Command(2, 0), Answer.ignored());
-        SimulatedNode second = cluster.await(node -> others.contains(node) && node.isLeader());
-        others.stream().filter(node -> node != second).forEach(SimulatedNode::crash);
+        first.append(new RaftAppend(2, 0), RaftAnswer.ignored());
+        SimulatedRaftNode second = cluster.await(node -> others.contains(node) && node.isLeader());
+        others.stream().filter(node -> node != second).forEach(SimulatedRaftNode::crash);
         cluster.network().mend();
         assertThat(takesCommands(cluster)).isTrue();
     }
@@ -48,8 +48,8 @@ class EngineStallsTest {
     private static boolean joinsAfterCloseSnapshots(Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, flaws);
         cluster.nodes().forEach(node -> node.limitLog(5));
-        SimulatedNode first = cluster.awaitLeader();
-        SimulatedNode second = others(cluster, first).get(0);
+        SimulatedRaftNode first = cluster.awaitLeader();
+        SimulatedRaftNode second = others(cluster, first).get(0);
 
         // After a restart the node has no log entries from before its snapshot. But at its next snapshot, MicroRaft
         // would assume that the log still has the last hundred entries.
@@ -60,16 +60,16 @@ class EngineStallsTest {
         cluster.await(node -> node == second && node.isLeader());
         cluster.run(500);
 
-        SimulatedNode joining = cluster.addNode();
+        SimulatedRaftNode joining = cluster.addNode();
         joining.start();
         second.change(joining.name(), MembershipChangeMode.ADD_LEARNER);
         cluster.run(30_000);
         return joining.commands().content().size() == 20;
     }
 
-    private static void appendSlowly(SimulatedCluster cluster, SimulatedNode leader, int client, int count) {
+    private static void appendSlowly(SimulatedCluster cluster, SimulatedRaftNode leader, int client, int count) {
         for (int i = 0; i < count; i++) {
-            leader.append(new Command(client, i), Answer.ignored());
+            leader.append(new RaftAppend(client, i), RaftAnswer.ignored());
             cluster.run(500);
         }
     }
@@ -82,24 +82,24 @@ class EngineStallsTest {
 
     private static boolean behindInTerms(Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, flaws);
-        SimulatedNode first = cluster.awaitLeader();
+        SimulatedRaftNode first = cluster.awaitLeader();
         cluster.run(1500);
 
         // A candidate is cut off before any node hears of it, and starts one election after another.
         cluster.network().isolate(first.name());
-        SimulatedNode candidate = cluster.await(node -> node.engine().getTerm().getTerm() > 1);
+        SimulatedRaftNode candidate = cluster.await(node -> node.engine().getTerm().getTerm() > 1);
         cluster.network().isolate(candidate.name());
         cluster.run(4000);
         candidate.kill();
 
         // The other two nodes continue in a lower term and append an entry. Then only one of them stays up.
-        SimulatedNode third = others(cluster, first).stream()
+        SimulatedRaftNode third = others(cluster, first).stream()
                 .filter(node -> node != candidate)
                 .findFirst()
                 .orElseThrow();
         cluster.network().mendBoth(first.name(), third.name());
-        SimulatedNode leader = cluster.awaitLeader();
-        leader.append(new Command(1, 1), Answer.ignored());
+        SimulatedRaftNode leader = cluster.awaitLeader();
+        leader.append(new RaftAppend(1, 1), RaftAnswer.ignored());
         cluster.run(3000);
         first.crash();
         candidate.start();
@@ -110,9 +110,9 @@ class EngineStallsTest {
     @Test
     void aNodeThatLostAnElectionCanBeACandidateAgain() {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, Flaw.none());
-        SimulatedNode leader = cluster.awaitLeader();
+        SimulatedRaftNode leader = cluster.awaitLeader();
         cluster.run(1500);
-        for (SimulatedNode follower : others(cluster, leader)) {
+        for (SimulatedRaftNode follower : others(cluster, leader)) {
             cluster.network().isolate(follower.name());
             cluster.run(6000);
             cluster.network().mend();
@@ -132,12 +132,12 @@ class EngineStallsTest {
 
     private static boolean transferToWhoIsRemoved(Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(3, 1000, new SplittableRandom(1), LOSING, flaws);
-        SimulatedNode leader = cluster.awaitLeader();
-        SimulatedNode target = others(cluster, leader).get(0);
+        SimulatedRaftNode leader = cluster.awaitLeader();
+        SimulatedRaftNode target = others(cluster, leader).get(0);
         cluster.run(1500);
 
         // The leadership transfer cannot begin before this command is committed.
-        leader.append(new Command(1, 1), Answer.ignored());
+        leader.append(new RaftAppend(1, 1), RaftAnswer.ignored());
         leader.transferLeadership(target.name());
         leader.change(target.name(), MembershipChangeMode.REMOVE_MEMBER);
         cluster.run(5000);
@@ -159,21 +159,21 @@ class EngineStallsTest {
 
     private static boolean startsAfterPromotion(int changes, Set<Flaw> flaws) {
         SimulatedCluster cluster = new SimulatedCluster(1, 10, new SplittableRandom(1), LOSING, flaws);
-        SimulatedNode first = cluster.awaitLeader();
-        SimulatedNode joining = cluster.addNode();
+        SimulatedRaftNode first = cluster.awaitLeader();
+        SimulatedRaftNode joining = cluster.addNode();
         joining.start();
         first.change(joining.name(), MembershipChangeMode.ADD_LEARNER);
         cluster.run(5000);
 
         // The node becomes a voter while it is down, and learns of that only from a snapshot.
         joining.kill();
-        SimulatedNode voter = cluster.addNode();
+        SimulatedRaftNode voter = cluster.addNode();
         voter.start();
         first.change(voter.name(), MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER);
         cluster.run(5000);
         first.change(joining.name(), MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER);
         for (int i = 0; i < 30; i++) {
-            first.append(new Command(1, i), Answer.ignored());
+            first.append(new RaftAppend(1, i), RaftAnswer.ignored());
             cluster.run(500);
         }
         joining.start();
@@ -187,7 +187,7 @@ class EngineStallsTest {
         return true;
     }
 
-    private static List<SimulatedNode> others(SimulatedCluster cluster, SimulatedNode node) {
+    private static List<SimulatedRaftNode> others(SimulatedCluster cluster, SimulatedRaftNode node) {
         return cluster.nodes().stream().filter(other -> other != node).toList();
     }
 
@@ -195,9 +195,9 @@ class EngineStallsTest {
     private static boolean takesCommands(SimulatedCluster cluster) {
         boolean[] answered = {false};
         for (int i = 0; i < 60 && !answered[0]; i++) {
-            SimulatedNode leader = cluster.leader();
+            SimulatedRaftNode leader = cluster.leader();
             if (leader != null) {
-                leader.append(new Command(-1, i), new Answer<>() {
+                leader.append(new RaftAppend(-1, i), new RaftAnswer<>() {
                     @Override
                     public void answered(Integer position) {
                         answered[0] = true;

@@ -74,7 +74,7 @@ final class Faults {
     /** Ends all faults of links, disks and nodes. */
     void end() {
         over = true;
-        cluster.network().weather(SimulatedNetwork.Weather.FAIR);
+        cluster.network().weather(SimulatedRaftNetwork.Weather.FAIR);
         cluster.network().mend();
         cluster.nodes().forEach(node -> {
             if (node.isUp()) {
@@ -86,8 +86,8 @@ final class Faults {
     }
 
     private void strike() {
-        SimulatedNode node = any(cluster.nodes());
-        SimulatedNode other = any(cluster.nodes());
+        SimulatedRaftNode node = any(cluster.nodes());
+        SimulatedRaftNode other = any(cluster.nodes());
         switch (any(kinds)) {
             case SPLIT -> split();
             case ISOLATED_LEADER -> isolateLeader();
@@ -110,17 +110,17 @@ final class Faults {
         }
     }
 
-    private void failOneCall(SimulatedNode node) {
+    private void failOneCall(SimulatedRaftNode node) {
         if (node.isUp()) {
             node.store().failOnceAfter(random.nextInt(20));
         }
     }
 
-    private SimulatedNetwork.Weather weather() {
+    private SimulatedRaftNetwork.Weather weather() {
         if (random.nextInt(3) == 0) {
-            return SimulatedNetwork.Weather.FAIR;
+            return SimulatedRaftNetwork.Weather.FAIR;
         }
-        return new SimulatedNetwork.Weather(
+        return new SimulatedRaftNetwork.Weather(
                 random.nextDouble() * 0.3,
                 random.nextDouble() * 0.3,
                 1 + random.nextInt(100),
@@ -133,18 +133,18 @@ final class Faults {
     }
 
     private void split() {
-        List<SimulatedNode> left = new ArrayList<>();
-        List<SimulatedNode> right = new ArrayList<>();
+        List<SimulatedRaftNode> left = new ArrayList<>();
+        List<SimulatedRaftNode> right = new ArrayList<>();
         cluster.nodes().forEach(node -> (random.nextBoolean() ? left : right).add(node));
-        for (SimulatedNode here : left) {
-            for (SimulatedNode there : right) {
+        for (SimulatedRaftNode here : left) {
+            for (SimulatedRaftNode there : right) {
                 cluster.network().cutBoth(here.name(), there.name());
             }
         }
     }
 
     private void isolateLeader() {
-        SimulatedNode leader = cluster.leader();
+        SimulatedRaftNode leader = cluster.leader();
         if (leader != null) {
             cluster.network().isolate(leader.name());
             flood();
@@ -152,11 +152,11 @@ final class Faults {
     }
 
     private void startStopped() {
-        cluster.nodes().stream().filter(node -> !node.isUp()).toList().forEach(SimulatedNode::start);
+        cluster.nodes().stream().filter(node -> !node.isUp()).toList().forEach(SimulatedRaftNode::start);
     }
 
     private void handOver() {
-        SimulatedNode leader = cluster.leader();
+        SimulatedRaftNode leader = cluster.leader();
         if (leader != null) {
             leader.transferLeadership(
                     any(List.copyOf(leader.engine().getEffectiveMembers().getMembers())));
@@ -164,7 +164,7 @@ final class Faults {
     }
 
     private void changeMembers() {
-        SimulatedNode leader = cluster.leader();
+        SimulatedRaftNode leader = cluster.leader();
         if (leader == null) {
             return;
         }
@@ -179,7 +179,7 @@ final class Faults {
         } else if (members.size() > 5 || random.nextInt(3) == 0) {
             leader.change(any(members), MembershipChangeMode.REMOVE_MEMBER);
         } else if (cluster.nodes().size() < MAX_NODES) {
-            SimulatedNode joining = cluster.addNode();
+            SimulatedRaftNode joining = cluster.addNode();
             joining.start();
             leader.change(joining.name(), MembershipChangeMode.ADD_LEARNER);
         }
@@ -187,12 +187,12 @@ final class Faults {
 
     /** Sends many commands at once without waiting for answers. */
     private void flood() {
-        SimulatedNode node = cluster.someNode(random);
+        SimulatedRaftNode node = cluster.someNode(random);
         if (node != null) {
             int count = 1 + random.nextInt(20);
             floods++;
             for (int i = 0; i < count && node.isUp(); i++) {
-                node.append(new Command(-floods, i), Answer.ignored());
+                node.append(new RaftAppend(-floods, i), RaftAnswer.ignored());
             }
         }
     }

@@ -18,7 +18,7 @@ final class RaftInvariants {
     /** An entry, and the term in which it was committed, which may be later than its own. */
     private record Applied(int term, int committedIn, Object operation) {}
 
-    private final Map<Integer, NodeName> leaders = new HashMap<>();
+    private final Map<Integer, RaftNodeName> leaders = new HashMap<>();
     private final Map<Position, Appended> appended = new HashMap<>();
     private final TreeMap<Long, Applied> applied = new TreeMap<>();
     private final Map<String, Integer> engineFailures = new TreeMap<>();
@@ -62,8 +62,8 @@ final class RaftInvariants {
      * Checks election safety and leader completeness: a term has one leader, whose log has everything committed in
      * earlier terms.
      */
-    void elected(NodeName leader, int term, SimulatedRaftStore store) {
-        NodeName other = leaders.putIfAbsent(term, leader);
+    void elected(RaftNodeName leader, int term, SimulatedRaftStore store) {
+        RaftNodeName other = leaders.putIfAbsent(term, leader);
         if (other == null) {
             checkComplete(leader, term, store);
         } else if (!other.equals(leader)) {
@@ -71,7 +71,7 @@ final class RaftInvariants {
         }
     }
 
-    private void checkComplete(NodeName leader, int term, SimulatedRaftStore store) {
+    private void checkComplete(RaftNodeName leader, int term, SimulatedRaftStore store) {
         applied.tailMap(store.snapshotIndex(), false).forEach((index, entry) -> {
             if (entry.committedIn() < term && store.termOf(index) != entry.term()) {
                 violated("leader " + leader + " of term " + term + " lacks entry " + index + " of term " + entry.term()
@@ -81,7 +81,7 @@ final class RaftInvariants {
     }
 
     /** Checks log matching: entries with the same index and term have the same operation and the same predecessor. */
-    void appended(NodeName node, LogEntry entry, int previousTerm) {
+    void appended(RaftNodeName node, LogEntry entry, int previousTerm) {
         Position position = new Position(entry.getIndex(), entry.getTerm());
         Appended first = appended.putIfAbsent(position, new Appended(entry.getOperation(), previousTerm));
         if (first == null) {
@@ -107,7 +107,7 @@ final class RaftInvariants {
     }
 
     /** Checks that a snapshot has left no gap in the log. A leader cannot bring a follower up to date across one. */
-    void tookSnapshot(NodeName node, RaftLog log) {
+    void tookSnapshot(RaftNodeName node, RaftLog log) {
         for (long index = log.snapshotIndex(); index > 0 && log.containsLogEntry(index); index--) {
             if (log.getLogEntry(index) == null) {
                 violated(node + " claims entry " + index + ", which it has removed");
@@ -115,7 +115,7 @@ final class RaftInvariants {
         }
     }
 
-    void truncated(NodeName node, LogEntry entry) {
+    void truncated(RaftNodeName node, LogEntry entry) {
         Applied there = applied.get(entry.getIndex());
         if (there != null && there.term() == entry.getTerm()) {
             violated(node + " removes entry " + entry.getIndex() + " of term " + entry.getTerm()
@@ -127,7 +127,7 @@ final class RaftInvariants {
      * Checks state machine safety: no two nodes apply different operations at an index. The first node to apply an
      * entry has committed it.
      */
-    void applied(NodeName node, long index, SimulatedRaftStore store, Object operation) {
+    void applied(RaftNodeName node, long index, SimulatedRaftStore store, Object operation) {
         Applied first = applied.putIfAbsent(index, new Applied(store.termOf(index), store.term(), operation));
         if (first != null && !areSame(first.operation(), operation)) {
             violated(node + " applies " + operation + " at " + index + ", another node " + first.operation());

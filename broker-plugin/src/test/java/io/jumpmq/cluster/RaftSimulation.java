@@ -18,55 +18,55 @@ final class RaftSimulation {
 
     private final SimulatedCluster cluster;
     private final Faults faults;
-    private final History history;
-    private final List<Client> clients = new ArrayList<>();
+    private final RaftHistory history;
+    private final List<RaftClient> clients = new ArrayList<>();
 
     RaftSimulation(long seed, Set<Flaw> flaws) {
         SplittableRandom random = new SplittableRandom(seed);
         int founders = new int[] {1, 3, 3, 3, 5, 5}[random.nextInt(6)];
-        SimulatedNetwork.Kind kind = new SimulatedNetwork.Kind(random.nextBoolean(), random.nextBoolean());
+        SimulatedRaftNetwork.Kind kind = new SimulatedRaftNetwork.Kind(random.nextBoolean(), random.nextBoolean());
         // After a snapshot, the log keeps its last commitsPerSnapshot / 10 entries. Large entries cause snapshots ahead
         // of schedule. With the larger values here, the kept entries reach back beyond the previous such snapshot.
         int commitsPerSnapshot = random.nextInt(3) > 0 ? 5 + random.nextInt(40) : 100 + random.nextInt(400);
         cluster = new SimulatedCluster(founders, commitsPerSnapshot, random.split(), kind, flaws);
-        history = new History(cluster.invariants());
+        history = new RaftHistory(cluster.invariants());
         faults = new Faults(cluster, random.split());
         for (int i = 1; i <= CLIENTS; i++) {
-            clients.add(new Client(i, cluster, history, random.split()));
+            clients.add(new RaftClient(i, cluster, history, random.split()));
         }
     }
 
     void run() {
-        clients.forEach(Client::operate);
+        clients.forEach(RaftClient::operate);
         cluster.run(3000);
         faults.begin();
         cluster.run(TROUBLED_MILLIS);
         faults.end();
         cluster.run(15_000);
         stopFormerMembers();
-        clients.forEach(Client::leave);
+        clients.forEach(RaftClient::leave);
         cluster.converge(CONVERGING_MILLIS);
-        if (!clients.stream().allMatch(Client::isAnswered)) {
+        if (!clients.stream().allMatch(RaftClient::isAnswered)) {
             cluster.run(CONVERGING_MILLIS);
         }
-        if (!clients.stream().allMatch(Client::isAnswered)) {
+        if (!clients.stream().allMatch(RaftClient::isAnswered)) {
             throw new AssertionError("a client is not answered: " + cluster.describe());
         }
         cluster.nodes().stream()
-                .filter(SimulatedNode::isLeader)
+                .filter(SimulatedRaftNode::isLeader)
                 .forEach(leader -> history.checkAgainst(leader.commands()));
         cluster.invariants().check();
     }
 
     /** Stops the nodes that were removed, as an operator would. */
     private void stopFormerMembers() {
-        SimulatedNode leader = cluster.leader();
+        SimulatedRaftNode leader = cluster.leader();
         if (leader != null) {
             Collection<RaftEndpoint> members =
                     leader.engine().getEffectiveMembers().getMembers();
             cluster.nodes().stream()
                     .filter(node -> !members.contains(node.name()))
-                    .forEach(SimulatedNode::kill);
+                    .forEach(SimulatedRaftNode::kill);
         }
     }
 

@@ -16,24 +16,24 @@ final class SimulatedCluster {
     private final SimulatedTime time = new SimulatedTime();
     private final RaftInvariants invariants = new RaftInvariants();
     private final SplittableRandom random;
-    private final SimulatedNetwork network;
+    private final SimulatedRaftNetwork network;
     private final Set<Flaw> flaws;
     private final int commitsPerSnapshot;
-    private final List<NodeName> founders = new ArrayList<>();
-    private final List<SimulatedNode> nodes = new ArrayList<>();
+    private final List<RaftNodeName> founders = new ArrayList<>();
+    private final List<SimulatedRaftNode> nodes = new ArrayList<>();
 
     SimulatedCluster(
             int founders,
             int commitsPerSnapshot,
             SplittableRandom random,
-            SimulatedNetwork.Kind kind,
+            SimulatedRaftNetwork.Kind kind,
             Set<Flaw> flaws) {
         this.random = random;
         this.commitsPerSnapshot = commitsPerSnapshot;
         this.flaws = flaws;
-        this.network = new SimulatedNetwork(time, random.split(), kind);
+        this.network = new SimulatedRaftNetwork(time, random.split(), kind);
         for (int i = 1; i <= founders; i++) {
-            this.founders.add(new NodeName("n" + i));
+            this.founders.add(new RaftNodeName("n" + i));
         }
         for (int i = 0; i < founders; i++) {
             addNode().start();
@@ -44,7 +44,7 @@ final class SimulatedCluster {
         return time;
     }
 
-    SimulatedNetwork network() {
+    SimulatedRaftNetwork network() {
         return network;
     }
 
@@ -52,14 +52,14 @@ final class SimulatedCluster {
         return invariants;
     }
 
-    List<SimulatedNode> nodes() {
+    List<SimulatedRaftNode> nodes() {
         return nodes;
     }
 
     /** Adds a node without starting it. */
-    SimulatedNode addNode() {
-        SimulatedNode node = new SimulatedNode(
-                new NodeName("n" + (nodes.size() + 1)),
+    SimulatedRaftNode addNode() {
+        SimulatedRaftNode node = new SimulatedRaftNode(
+                new RaftNodeName("n" + (nodes.size() + 1)),
                 founders,
                 commitsPerSnapshot,
                 time,
@@ -72,17 +72,17 @@ final class SimulatedCluster {
     }
 
     /** A random running node, usually one that believes that it leads; null if there is none to choose. */
-    @Nullable SimulatedNode someNode(SplittableRandom choice) {
-        List<SimulatedNode> candidates = nodes.stream()
-                .filter(choice.nextInt(4) > 0 ? SimulatedNode::isLeader : SimulatedNode::isUp)
+    @Nullable SimulatedRaftNode someNode(SplittableRandom choice) {
+        List<SimulatedRaftNode> candidates = nodes.stream()
+                .filter(choice.nextInt(4) > 0 ? SimulatedRaftNode::isLeader : SimulatedRaftNode::isUp)
                 .toList();
         return candidates.isEmpty() ? null : candidates.get(choice.nextInt(candidates.size()));
     }
 
     /** The leader of the latest term. */
-    @Nullable SimulatedNode leader() {
-        SimulatedNode latest = null;
-        for (SimulatedNode node : nodes) {
+    @Nullable SimulatedRaftNode leader() {
+        SimulatedRaftNode latest = null;
+        for (SimulatedRaftNode node : nodes) {
             if (node.isLeader() && (latest == null || term(node) > term(latest))) {
                 latest = node;
             }
@@ -90,15 +90,15 @@ final class SimulatedCluster {
         return latest;
     }
 
-    SimulatedNode awaitLeader() {
-        return await(SimulatedNode::isLeader);
+    SimulatedRaftNode awaitLeader() {
+        return await(SimulatedRaftNode::isLeader);
     }
 
     /** Advances the time until a node matches, and returns that node. */
-    SimulatedNode await(Predicate<SimulatedNode> wanted) {
+    SimulatedRaftNode await(Predicate<SimulatedRaftNode> wanted) {
         long until = time.nowMillis() + 60_000;
         while (time.nowMillis() < until) {
-            for (SimulatedNode node : nodes) {
+            for (SimulatedRaftNode node : nodes) {
                 if (wanted.test(node)) {
                     return node;
                 }
@@ -108,7 +108,7 @@ final class SimulatedCluster {
         throw new AssertionError("there is none: " + describe());
     }
 
-    private static int term(SimulatedNode node) {
+    private static int term(SimulatedRaftNode node) {
         return node.engine().getTerm().getTerm();
     }
 
@@ -132,7 +132,7 @@ final class SimulatedCluster {
     }
 
     private boolean hasConverged() {
-        SimulatedNode leader = leader();
+        SimulatedRaftNode leader = leader();
         if (leader == null) {
             return false;
         }
@@ -150,13 +150,13 @@ final class SimulatedCluster {
                                 && node.commands().content().equals(content));
     }
 
-    static RaftNodeReport report(SimulatedNode node) {
+    static RaftNodeReport report(SimulatedRaftNode node) {
         return node.engine().getReport().join().getResult();
     }
 
     String describe() {
         StringBuilder text = new StringBuilder();
-        for (SimulatedNode node : nodes) {
+        for (SimulatedRaftNode node : nodes) {
             text.append("\n  ").append(node.name()).append(": ");
             if (node.isUp()) {
                 RaftNodeReport report = report(node);

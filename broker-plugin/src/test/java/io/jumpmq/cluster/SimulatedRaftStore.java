@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** A node's real Raft store on a simulated disk. It checks each call against Raft's invariants. */
 final class SimulatedRaftStore implements RaftStore {
     private final RaftInvariants invariants;
-    private final NodeName node;
+    private final RaftNodeName node;
     private final Set<Flaw> flaws;
     private final SimulatedRaftDisk disk = new SimulatedRaftDisk();
     private final ObjectNumbers serializer = new ObjectNumbers();
@@ -57,7 +57,7 @@ final class SimulatedRaftStore implements RaftStore {
      */
     private int callsUntilFailure = Integer.MAX_VALUE;
 
-    SimulatedRaftStore(RaftInvariants invariants, NodeName node, Set<Flaw> flaws) {
+    SimulatedRaftStore(RaftInvariants invariants, RaftNodeName node, Set<Flaw> flaws) {
         this.invariants = invariants;
         this.node = node;
         this.flaws = flaws;

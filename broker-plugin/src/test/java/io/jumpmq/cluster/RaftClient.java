@@ -7,19 +7,19 @@ import java.util.function.Consumer;
  * A client of the simulated Raft cluster that appends and reads, one operation at a time. It repeats a failed or slow
  * operation on another node, with the same request id.
  */
-final class Client {
+final class RaftClient {
     private static final int MAX_PAUSE_MILLIS = 200;
     private static final int MAX_WAIT_MILLIS = 2500;
 
     private final int number;
     private final SimulatedCluster cluster;
-    private final History history;
+    private final RaftHistory history;
     private final SplittableRandom random;
     private int operations;
     private int answered;
     private boolean leaving;
 
-    Client(int number, SimulatedCluster cluster, History history, SplittableRandom random) {
+    RaftClient(int number, SimulatedCluster cluster, RaftHistory history, SplittableRandom random) {
         this.number = number;
         this.cluster = cluster;
         this.history = history;
@@ -43,12 +43,12 @@ final class Client {
         if (random.nextInt(5) < 2) {
             read(operations);
         } else {
-            append(new Command(number, operations), history.seen());
+            append(new RaftAppend(number, operations), history.seen());
         }
     }
 
-    private void append(Command command, int seen) {
-        SimulatedNode node = cluster.someNode(random);
+    private void append(RaftAppend command, int seen) {
+        SimulatedRaftNode node = cluster.someNode(random);
         Attempt<Integer> attempt = new Attempt<>(
                 command.number(), position -> history.appended(command, position, seen), () -> append(command, seen));
         if (node == null) {
@@ -60,7 +60,7 @@ final class Client {
 
     private void read(int operation) {
         int seen = history.seen();
-        SimulatedNode node = cluster.someNode(random);
+        SimulatedRaftNode node = cluster.someNode(random);
         Attempt<CommandLog.Content> attempt =
                 new Attempt<>(operation, content -> history.read(content, seen), () -> read(operation));
         if (node == null) {
@@ -71,7 +71,7 @@ final class Client {
     }
 
     /** One attempt at an operation. After a timeout another attempt starts, and either may be answered. */
-    private final class Attempt<T> implements Answer<T> {
+    private final class Attempt<T> implements RaftAnswer<T> {
         private final int operation;
         private final Consumer<T> told;
         private final Runnable again;
@@ -91,7 +91,7 @@ final class Client {
                     over = true;
                     answered = operation;
                     told.accept(result);
-                    cluster.time().after(random.nextInt(MAX_PAUSE_MILLIS), Client.this::operate);
+                    cluster.time().after(random.nextInt(MAX_PAUSE_MILLIS), RaftClient.this::operate);
                 }
             });
         }

@@ -3,7 +3,7 @@ package io.jumpmq.cluster;
 import io.microraft.RaftEndpoint;
 
 /** A node's name as a MicroRaft endpoint. */
-record NodeName(String name) implements RaftEndpoint {
+record RaftNodeName(String name) implements RaftEndpoint {
     @Override
     public Object getId() {
         return name;

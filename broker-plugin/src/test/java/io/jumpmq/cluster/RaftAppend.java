@@ -1,4 +1,4 @@
 package io.jumpmq.cluster;
 
 /** An append operation of a client, identified by its request id. */
-record Command(int client, int number) {}
+record RaftAppend(int client, int number) {}

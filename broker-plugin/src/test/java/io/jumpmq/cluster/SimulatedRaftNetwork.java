@@ -15,9 +15,9 @@ import java.util.function.Consumer;
  * One-way links between nodes. They lose, delay, repeat and reorder messages, and can be cut. A message that is sent
  * into a cut link is lost, or waits until the link is mended, as in the buffers of a connection that stays open.
  */
-final class SimulatedNetwork {
+final class SimulatedRaftNetwork {
     /** One direction between two nodes. */
-    private record Link(NodeName from, NodeName to) {}
+    private record Link(RaftNodeName from, RaftNodeName to) {}
 
     /**
      * The behaviour of a network. An {@code ordered} one never reorders messages; a {@code waiting} one holds the
@@ -36,19 +36,19 @@ final class SimulatedNetwork {
     private final SimulatedTime time;
     private final SplittableRandom random;
     private final Kind kind;
-    private final Map<NodeName, Consumer<RaftMessage>> receivers = new HashMap<>();
+    private final Map<RaftNodeName, Consumer<RaftMessage>> receivers = new HashMap<>();
     private final Set<Link> cut = new LinkedHashSet<>();
     private final Map<Link, List<RaftMessage>> held = new LinkedHashMap<>();
     private final Map<Link, Long> lastArrival = new HashMap<>();
     private Weather weather = Weather.FAIR;
 
-    SimulatedNetwork(SimulatedTime time, SplittableRandom random, Kind kind) {
+    SimulatedRaftNetwork(SimulatedTime time, SplittableRandom random, Kind kind) {
         this.time = time;
         this.random = random;
         this.kind = kind;
     }
 
-    void attach(NodeName node, Consumer<RaftMessage> receiver) {
+    void attach(RaftNodeName node, Consumer<RaftMessage> receiver) {
         receivers.put(node, receiver);
     }
 
@@ -56,24 +56,24 @@ final class SimulatedNetwork {
         weather = next;
     }
 
-    void cut(NodeName from, NodeName to) {
+    void cut(RaftNodeName from, RaftNodeName to) {
         cut.add(new Link(from, to));
     }
 
-    void cutBoth(NodeName one, NodeName other) {
+    void cutBoth(RaftNodeName one, RaftNodeName other) {
         cut(one, other);
         cut(other, one);
     }
 
-    void isolate(NodeName node) {
+    void isolate(RaftNodeName node) {
         receivers.keySet().forEach(other -> cutBoth(node, other));
     }
 
-    void mend(NodeName from, NodeName to) {
+    void mend(RaftNodeName from, RaftNodeName to) {
         mend(new Link(from, to));
     }
 
-    void mendBoth(NodeName one, NodeName other) {
+    void mendBoth(RaftNodeName one, RaftNodeName other) {
         mend(one, other);
         mend(other, one);
     }
@@ -90,7 +90,7 @@ final class SimulatedNetwork {
         }
     }
 
-    void send(NodeName from, NodeName to, RaftMessage message) {
+    void send(RaftNodeName from, RaftNodeName to, RaftMessage message) {
         if (random.nextDouble() < weather.loss()) {
             return;
         }

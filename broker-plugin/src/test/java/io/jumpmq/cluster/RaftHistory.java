@@ -8,14 +8,14 @@ import java.util.Map;
  * answered when it began. An append returns its position in the {@link CommandLog}, and a read returns that log's size.
  * So a single number, the highest of these, describes what the clients have seen.
  */
-final class History {
+final class RaftHistory {
     private final RaftInvariants invariants;
-    private final Map<Command, Integer> appends = new HashMap<>();
+    private final Map<RaftAppend, Integer> appends = new HashMap<>();
     private final Map<Integer, CommandLog.Content> reads = new HashMap<>();
     private int seen;
     private int answers;
 
-    History(RaftInvariants invariants) {
+    RaftHistory(RaftInvariants invariants) {
         this.invariants = invariants;
     }
 
@@ -28,7 +28,7 @@ final class History {
         return answers;
     }
 
-    void appended(Command command, int position, int seenBefore) {
+    void appended(RaftAppend command, int position, int seenBefore) {
         answers++;
         if (position < seenBefore) {
             invariants.violated(
@@ -55,9 +55,9 @@ final class History {
     }
 
     /** Returns the checker for a read that begins now. */
-    Answer<CommandLog.Content> reader() {
+    RaftAnswer<CommandLog.Content> reader() {
         int before = seen;
-        return new Answer<>() {
+        return new RaftAnswer<>() {
             @Override
             public void answered(CommandLog.Content content) {
                 read(content, before);
@@ -69,9 +69,9 @@ final class History {
     }
 
     /** Returns the checker for an append that begins now. */
-    Answer<Integer> appender(Command command) {
+    RaftAnswer<Integer> appender(RaftAppend command) {
         int before = seen;
-        return new Answer<>() {
+        return new RaftAnswer<>() {
             @Override
             public void answered(Integer position) {
                 appended(command, position, before);

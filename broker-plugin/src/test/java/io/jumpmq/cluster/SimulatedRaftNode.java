@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A simulated machine that runs MicroRaft, the Raft <i>engine</i>. Its disk survives restarts, and its clock may jump.
  */
-final class SimulatedNode {
+final class SimulatedRaftNode {
     /**
      * The most uncommitted entries that clients may cause. It is below the engine's own limit, because each new leader
      * must append an entry too, and a log that has reached that limit commits nothing more.
@@ -45,7 +45,7 @@ final class SimulatedNode {
     static {
         // MicroRaft's assertions are off by default. Some do not always hold, and a node on which one fails stops
         // catching up.
-        SimulatedNode.class
+        SimulatedRaftNode.class
                 .getClassLoader()
                 .setPackageAssertionStatus("io.microraft", Boolean.getBoolean("raft.assertions"));
     }
@@ -61,10 +61,10 @@ final class SimulatedNode {
             .setMaxPendingLogEntryCount(MAX_PENDING + 60)
             .setRaftNodeReportPublishPeriodSecs(600);
 
-    private final NodeName name;
+    private final RaftNodeName name;
     private final Collection<RaftEndpoint> founders;
     private final SimulatedTime time;
-    private final SimulatedNetwork network;
+    private final SimulatedRaftNetwork network;
     private final RaftInvariants invariants;
     private final SplittableRandom random;
     private final Set<Flaw> flaws;
@@ -74,12 +74,12 @@ final class SimulatedNode {
     private int maxLogSize = Integer.MAX_VALUE;
     private @Nullable Life life;
 
-    SimulatedNode(
-            NodeName name,
+    SimulatedRaftNode(
+            RaftNodeName name,
             Collection<? extends RaftEndpoint> founders,
             int commitsPerSnapshot,
             SimulatedTime time,
-            SimulatedNetwork network,
+            SimulatedRaftNetwork network,
             RaftInvariants invariants,
             SplittableRandom random,
             Set<Flaw> flaws) {
@@ -95,7 +95,7 @@ final class SimulatedNode {
         network.attach(name, this::receive);
     }
 
-    NodeName name() {
+    RaftNodeName name() {
         return name;
     }
 
@@ -181,7 +181,7 @@ final class SimulatedNode {
         return life;
     }
 
-    void append(Command command, Answer<Integer> answer) {
+    void append(RaftAppend command, RaftAnswer<Integer> answer) {
         if (store.lastIndex() - running().commitIndex() >= MAX_PENDING) {
             answer.failed();
         } else {
@@ -190,7 +190,7 @@ final class SimulatedNode {
     }
 
     /** Starts a linearizable read, which only a leader can answer. */
-    void read(Answer<CommandLog.Content> answer) {
+    void read(RaftAnswer<CommandLog.Content> answer) {
         running().read(answer);
     }
 
@@ -216,7 +216,7 @@ final class SimulatedNode {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The callback passes on both outcomes.
-    private static <T> void tell(CompletableFuture<Ordered<T>> future, Answer<T> answer) {
+    private static <T> void tell(CompletableFuture<Ordered<T>> future, RaftAnswer<T> answer) {
         future.whenComplete((result, failure) -> {
             if (failure == null) {
                 answer.answered(result.getResult());
@@ -289,7 +289,7 @@ final class SimulatedNode {
          * Starts a read. With an even number of voters above two it goes through the log, because a query that only
          * half of them have confirmed may be stale.
          */
-        void read(Answer<CommandLog.Content> answer) {
+        void read(RaftAnswer<CommandLog.Content> answer) {
             int voters = node.getEffectiveMembers().getVotingMembers().size();
             if (flaws.contains(Flaw.STALE_READS)) {
                 tell(query(QueryPolicy.EVENTUAL_CONSISTENCY), answer);
@@ -373,7 +373,7 @@ final class SimulatedNode {
         public void send(RaftEndpoint target, RaftMessage message) {
             RaftMessage released = over || target == null ? null : guard.outgoing(message);
             if (released != null) {
-                network.send(name, (NodeName) target, released);
+                network.send(name, (RaftNodeName) target, released);
             }
         }
 
