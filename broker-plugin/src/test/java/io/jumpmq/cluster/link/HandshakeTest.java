@@ -19,12 +19,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Which nodes are admitted or refused, and which reason both ends get. */
 class HandshakeTest {
     private static final String SECRET = "the one that all nodes know";
-    private static final NodeIdentity ONE = Conversation.ONE;
-    private static final NodeIdentity TWO = Conversation.TWO;
+    private static final NodeIdentity ONE = LinkConversation.ONE;
+    private static final NodeIdentity TWO = LinkConversation.TWO;
 
-    private final Conversation conversation = new Conversation(1);
-    private final Conversation.End caller = conversation.caller;
-    private final Conversation.End called = conversation.called;
+    private final LinkConversation conversation = new LinkConversation(1);
+    private final LinkConversation.End caller = conversation.caller;
+    private final LinkConversation.End called = conversation.called;
 
     private void talk(Credentials one, Credentials other, Service service, @Nullable NodeId expected) {
         conversation.begin(one, other, service, expected).run();
@@ -129,7 +129,7 @@ class HandshakeTest {
         talk(with(in(null, ONE)), with(TWO), Service.MEMBERS, null);
         assertThat(called.link).isNotNull();
 
-        Conversation other = new Conversation(2);
+        LinkConversation other = new LinkConversation(2);
         other.begin(other.of(in(null, ONE), SECRET), other.of(TWO, SECRET), Service.QUEUES, null)
                 .run();
         assertThat(other.called.end().refusal()).isEqualTo(Refusal.NOT_SERVED);
@@ -137,7 +137,7 @@ class HandshakeTest {
 
     @Test
     void anUnexpectedNodeAtTheCalledAddressIsRefused() {
-        talk(with(ONE), with(TWO), Service.CONSENSUS, Conversation.node(3).node());
+        talk(with(ONE), with(TWO), Service.CONSENSUS, LinkConversation.node(3).node());
         expectRefusal(Refusal.OTHER_NODE, "at this address, but found");
     }
 
@@ -159,7 +159,7 @@ class HandshakeTest {
                         + " refusals continue, one of the two runs on a copy");
 
         called.peers.leave(ONE);
-        Conversation next = new Conversation(2);
+        LinkConversation next = new LinkConversation(2);
         next.called.peers = called.peers;
         next.begin(next.of(copy, SECRET), next.of(TWO, SECRET), Service.CONSENSUS, TWO.node())
                 .run();
@@ -169,7 +169,7 @@ class HandshakeTest {
     @Test
     void nodesWithoutACommonProtocolVersionAreRefusedWithTheReason() {
         talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
-        Conversation later = new Conversation(2);
+        LinkConversation later = new LinkConversation(2);
         later.begin(later.of(ONE, SECRET), later.of(TWO, SECRET), Service.CONSENSUS, TWO.node());
         int oldest = Frames.LENGTH_BYTES + 1 + 4; // This field follows the length, type and magic number.
         later.caller.sent.setByte(oldest, 2).setByte(oldest + 1, 3);
@@ -184,7 +184,7 @@ class HandshakeTest {
         byte[] overheard = overhear(with(ONE), with(TWO));
         assertThat(new String(overheard, StandardCharsets.ISO_8859_1)).doesNotContain(SECRET);
 
-        Conversation replayed = new Conversation(3);
+        LinkConversation replayed = new LinkConversation(3);
         replayed.called.machine = LinkMachine.called(replayed.of(TWO, SECRET), replayed.called, 0);
         replayed.called.receive(Unpooled.wrappedBuffer(overheard, 0, openingBytes(overheard)));
         replayed.called.deferred.remove().run();

@@ -12,9 +12,9 @@ public final class IdentityChecks {
 
     /** The name of the refusal that a node of one cluster gets from a peer in another. */
     public static String refusal(UUID own, UUID peers) {
-        Conversation talk = new Conversation(1);
-        Credentials caller = talk.of(in(own, Conversation.ONE), SECRET);
-        Credentials called = talk.of(in(peers, Conversation.TWO), SECRET);
+        LinkConversation talk = new LinkConversation(1);
+        Credentials caller = talk.of(in(own, LinkConversation.ONE), SECRET);
+        Credentials called = talk.of(in(peers, LinkConversation.TWO), SECRET);
         talk.begin(caller, called, Service.CONSENSUS, null).run();
         return talk.caller.end().refusal().name();
     }

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 class LinkMachineTest {
     private static final int SEEDS = 300;
 
-    private final Conversation open = Conversation.open(1);
+    private final LinkConversation open = LinkConversation.open(1);
 
     @Test
     void lanesCarryTheirMessagesInOrder() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Conversation link = Conversation.open(seed);
+            LinkConversation link = LinkConversation.open(seed);
             List<Recorder> near = List.of(link.caller.open(), link.caller.open(), link.caller.open());
             link.run();
             List<List<String>> sent = new ArrayList<>();
@@ -106,8 +106,8 @@ class LinkMachineTest {
 
     @Test
     void aNodeThatStallsDuringTheHandshakeLearnsThatTheConnectingNodeTimedOut() {
-        Conversation late = new Conversation(1);
-        late.begin(late.of(Conversation.ONE, "secret"), late.of(Conversation.TWO, "secret"), Service.QUEUES, null);
+        LinkConversation late = new LinkConversation(1);
+        late.begin(late.of(LinkConversation.ONE, "secret"), late.of(LinkConversation.TWO, "secret"), Service.QUEUES, null);
         for (int i = 0; i < 60 && late.caller.end == null; i++) {
             late.nowMillis += LinkMachine.TICK_MILLIS;
             late.caller.machine().onTick(late.nowMillis);
@@ -168,9 +168,9 @@ class LinkMachineTest {
     @Test
     void aCutAtAnyByteOnlyClosesTheLink() {
         for (int cut = 0, length = Integer.MAX_VALUE; cut < length; cut++) {
-            Conversation link = new Conversation(cut);
+            LinkConversation link = new LinkConversation(cut);
             Recorder near = new Recorder();
-            link.begin(link.of(Conversation.ONE, "s"), link.of(Conversation.TWO, "s"), Service.QUEUES, null);
+            link.begin(link.of(LinkConversation.ONE, "s"), link.of(LinkConversation.TWO, "s"), Service.QUEUES, null);
             int left = cut;
             boolean hasAsked = false;
             while (left > 0) {
@@ -181,7 +181,7 @@ class LinkMachineTest {
                 while (!link.called.deferred.isEmpty()) {
                     link.called.deferred.remove().run();
                 }
-                Conversation.End from = link.caller.sent.isReadable() ? link.caller : link.called;
+                LinkConversation.End from = link.caller.sent.isReadable() ? link.caller : link.called;
                 if (!from.sent.isReadable()) {
                     length = cut; // All bytes were sent before the cut.
                     break;
@@ -204,16 +204,16 @@ class LinkMachineTest {
     void garbageAtMostClosesTheLink() {
         int ended = 0;
         for (long seed = 0; seed < 20 * SEEDS; seed++) {
-            Conversation link = new Conversation(seed);
-            link.begin(link.of(Conversation.ONE, "s"), link.of(Conversation.TWO, "s"), Service.QUEUES, null);
+            LinkConversation link = new LinkConversation(seed);
+            link.begin(link.of(LinkConversation.ONE, "s"), link.of(LinkConversation.TWO, "s"), Service.QUEUES, null);
             int good = link.random.nextInt(40);
             for (int i = 0; i < good && link.step(); i++) {
                 if (link.caller.link != null && link.random.nextInt(5) == 0) {
                     link.caller.open();
                 }
             }
-            Conversation.End victim = link.random.nextBoolean() ? link.caller : link.called;
-            Conversation.End from = victim == link.caller ? link.called : link.caller;
+            LinkConversation.End victim = link.random.nextBoolean() ? link.caller : link.called;
+            LinkConversation.End from = victim == link.caller ? link.called : link.caller;
             for (int i = 0; i < 20 && victim.end == null; i++) {
                 victim.receive(garbage(link.random, from.sent));
             }

@@ -58,7 +58,7 @@ final class LinkedNodes implements AutoCloseable {
             self = new Incarnation(NodeId.of(0, id), 1);
             links = new NettyLinks(
                     new ClusterSockets(loops),
-                    new LocalNode(self, "n" + id, "1.0", () -> Conversation.CLUSTER),
+                    new LocalNode(self, "n" + id, "1.0", () -> LinkConversation.CLUSTER),
                     members::get,
                     secret == null ? null : ClusterSecret.of(secret),
                     tls);

@@ -54,13 +54,13 @@ class ConversationTest {
         List<String> lines = lines(script);
         if (URI_OF_BROKER == null) {
             SteppedBroker broker = new SteppedBroker();
-            new Conversation(script.getFileName().toString(), new SteppedPeer(broker)).play(lines);
+            new ScriptedConversation(script.getFileName().toString(), new SteppedPeer(broker)).play(lines);
             assertThat(broker.failures()).isEmpty();
         } else {
             Assumptions.assumeTrue(
                     lines.stream().noneMatch(line -> line.startsWith("@") || line.startsWith("# JumpMQ only")));
             try (SocketPeer peer = new SocketPeer(URI.create(URI_OF_BROKER))) {
-                new Conversation(script.getFileName().toString(), peer).play(lines);
+                new ScriptedConversation(script.getFileName().toString(), peer).play(lines);
             }
         }
     }
@@ -71,7 +71,7 @@ class ConversationTest {
     void theBrokerSendsTheSameAnswersWithRemoteQueues(Path script) throws IOException {
         Assumptions.assumeTrue(URI_OF_BROKER == null);
         TwoNodes nodes = TwoNodes.allQueuesFar();
-        new Conversation(script.getFileName().toString(), new SteppedPeer(nodes.near)).play(lines(script));
+        new ScriptedConversation(script.getFileName().toString(), new SteppedPeer(nodes.near)).play(lines(script));
         assertThat(nodes.near.vhost().queues()).noneMatch(queue -> queue.port().isHere());
         assertThat(nodes.failures()).isEmpty();
     }
@@ -80,7 +80,7 @@ class ConversationTest {
      * A peer on a real socket. It waits only for expected answers, so an extra answer is detected only when the next
      * one is expected.
      */
-    private static final class SocketPeer implements Conversation.Peer, AutoCloseable {
+    private static final class SocketPeer implements ScriptedConversation.Peer, AutoCloseable {
 
         private final Socket socket;
         private final DataInputStream in;

@@ -47,7 +47,7 @@ class OvertakingConfirmsTest {
     }
 
     private void play(String script) throws IOException {
-        new Conversation("script", peer).play(script.lines().toList());
+        new ScriptedConversation("script", peer).play(script.lines().toList());
     }
 
     private void publish(String queue, int count) {

@@ -51,7 +51,7 @@ class PublishDuringAlarmTest {
 
     /** Plays a script, and fails if the broker sends more than the script expects. */
     private static void play(SteppedPeer peer, String script) throws IOException {
-        new Conversation("script", peer).play(script.lines().toList());
+        new ScriptedConversation("script", peer).play(script.lines().toList());
     }
 
     private String publish(String body) {

@@ -48,7 +48,7 @@ class RemoteQueueTest {
     }
 
     private void play(String script) throws IOException {
-        new Conversation("script", peer).play(script.lines().toList());
+        new ScriptedConversation("script", peer).play(script.lines().toList());
     }
 
     private void open(String capabilities) throws IOException {

@@ -37,7 +37,7 @@ class RemoteReplyTest {
     }
 
     private void play(String script) throws IOException {
-        new Conversation("script", peer).play(script.lines().toList());
+        new ScriptedConversation("script", peer).play(script.lines().toList());
     }
 
     private String mandatoryReply() {

@@ -3,7 +3,7 @@ package io.jumpmq.session.amqp091;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** A client of a {@link SteppedBroker} with channel 1 open, driven by {@link Conversation} scripts. */
+/** A client of a {@link SteppedBroker} with channel 1 open, driven by {@link ScriptedConversation} scripts. */
 final class ScriptedClient {
     private final SteppedPeer peer;
 
@@ -18,7 +18,7 @@ final class ScriptedClient {
 
     ScriptedClient play(String script) {
         try {
-            new Conversation("script", peer).play(script.lines().toList());
+            new ScriptedConversation("script", peer).play(script.lines().toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -8,8 +8,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import org.jspecify.annotations.Nullable;
 
-/** Connects a {@link Conversation} to a {@link SteppedBroker}. */
-final class SteppedPeer implements Conversation.Peer {
+/** Connects a {@link ScriptedConversation} to a {@link SteppedBroker}. */
+final class SteppedPeer implements ScriptedConversation.Peer {
     private final SteppedBroker broker;
     private final SteppedClient client;
     private final FrameReader reader = new FrameReader(0);

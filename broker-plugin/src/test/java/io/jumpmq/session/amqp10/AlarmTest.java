@@ -28,11 +28,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** During an alarm nothing that is published is routed or accepted, and the rest of the connection keeps working. */
 class AlarmTest {
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     @BeforeEach
     void connect() throws Exception {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
     }
 
     private void raiseAlarm() {
@@ -64,11 +64,11 @@ class AlarmTest {
     @Test
     void aNewConnectionsFirstMessageWaitsForTheAlarmToEnd() {
         raiseAlarm();
-        talk = new Conversation(talk.node, 2);
+        talk = new Amqp10Conversation(talk.node, 2);
         assertThat(talk.last(Begin.class).getIncomingWindow().intValue()).isZero();
         talk.fill(0);
         assertThat(window()).isZero();
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         assertThat(talk.heard(Disposition.class)).isEmpty();
         talk.pause();
         assertThat(talk.queue().ready()).isZero();
@@ -80,11 +80,11 @@ class AlarmTest {
     @Test
     void inAClusterTheWindowClosesOnlyWhenAMessageIsRoutedToTheNodeWithTheAlarm() throws Exception {
         QueuePlacement clustered = new QueuePlacement() {};
-        talk = new Conversation(FrameClient.node(Simulation.inOrder(0), Conversation.QUEUE, clustered), 1);
+        talk = new Amqp10Conversation(FrameClient.node(Simulation.inOrder(0), Amqp10Conversation.QUEUE, clustered), 1);
         raiseAlarm();
         talk.fill(0);
         assertThat(window()).isEqualTo(SessionFlow.UNLIMITED);
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         assertThat(window()).isZero();
         talk.pause();
         assertThat(talk.queue().ready()).isZero();
@@ -97,16 +97,16 @@ class AlarmTest {
     void theSameConnectionDrainsAQueueAndItsOwnMessagesFollowInOrder() {
         talk.fill(10);
         raiseAlarm();
-        talk.publish(9, Conversation.message("first"));
-        talk.publish(9, Conversation.message("second"));
+        talk.publish(9, Amqp10Conversation.message("first"));
+        talk.publish(9, Amqp10Conversation.message("second"));
         assertThat(talk.client.isPaused()).isFalse();
-        talk.say(FrameClient.consumer(0, Conversation.QUEUE, false));
+        talk.say(FrameClient.consumer(0, Amqp10Conversation.QUEUE, false));
         talk.grant(0, 100);
         assertThat(talk.received()).hasSize(10);
         talk.settle(0, 9, Accepted.getInstance());
         assertThat(talk.queue().unacknowledged()).isZero();
         talk.node.broker().memory().limit(1 << 30);
-        talk.publish(9, Conversation.message("third"));
+        talk.publish(9, Amqp10Conversation.message("third"));
         talk.pause();
         assertThat(talk.received().subList(10, 13))
                 .extracting(message -> ((AmqpValue) message.getBody()).getValue())
@@ -127,11 +127,11 @@ class AlarmTest {
         QueuePort in = talk.node.vhost().requireQueue("in").port();
         talk.fill(0);
         talk.say(FrameClient.publisher(1, "/queues/in"));
-        talk.publish(1, Conversation.EMPTY_MESSAGE);
+        talk.publish(1, Amqp10Conversation.EMPTY_MESSAGE);
         talk.say(FrameClient.consumer(0, "in", false));
         talk.grant(0, 1);
         raiseAlarm();
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         talk.settle(0, 0, Accepted.getInstance());
         assertThat(in.figures().unacknowledged()).isEqualTo(1);
 
@@ -147,7 +147,7 @@ class AlarmTest {
     @Test
     void aPartlyTransferredMessageMayBeCompletedAndDoesNotCountTowardsTheAlarm() {
         talk.fill(0);
-        byte[] message = Conversation.message("x".repeat(100_000));
+        byte[] message = Amqp10Conversation.message("x".repeat(100_000));
         Transfer transfer = talk.transfer(9);
         transfer.setMore(true);
         talk.say(0, transfer, Arrays.copyOf(message, 40_000));
@@ -176,7 +176,7 @@ class AlarmTest {
     void theBrokerStopsReadingFromAClientThatIgnoresTheSessionWindow() {
         talk.fill(0);
         raiseAlarm();
-        byte[] message = Conversation.message("x".repeat(100_000));
+        byte[] message = Amqp10Conversation.message("x".repeat(100_000));
         int messages = (int) (PublishingLink.MAX_PARKED_BYTES / message.length) + 2;
         for (int i = 0; i < messages; i++) {
             talk.publish(9, message);
@@ -192,7 +192,7 @@ class AlarmTest {
         raiseAlarm();
         Transfer settled = talk.transfer(9);
         settled.setSettled(true);
-        talk.say(0, settled, Conversation.EMPTY_MESSAGE);
+        talk.say(0, settled, Amqp10Conversation.EMPTY_MESSAGE);
         talk.detach(9, true);
         assertThat(talk.heard(Detach.class)).hasSize(1);
         talk.say(new End());
@@ -208,7 +208,7 @@ class AlarmTest {
     void messagesReceivedDuringAnAlarmArePublishedAfterItAlthoughTheSocketHasClosed(int messages) {
         talk.fill(0);
         raiseAlarm();
-        byte[] message = Conversation.message("x".repeat(100_000));
+        byte[] message = Amqp10Conversation.message("x".repeat(100_000));
         for (int i = 0; i < messages; i++) {
             talk.publish(9, message);
         }
@@ -223,7 +223,7 @@ class AlarmTest {
     void aClosedConnectionsWaitingMessageIsCountedAsDroppedIfItsPermissionIsWithdrawn() {
         talk.fill(0);
         raiseAlarm();
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         talk.client.hangUp();
         talk.administer(new Command.SetPermission(SimulatedNode.VHOST, "guest", Permission.of("", "", "")));
         clearAlarm();
@@ -236,12 +236,12 @@ class AlarmTest {
     void aBlockedMessageIsRoutedByTheCatalogAsItIsAfterTheAlarm() {
         talk.say(FrameClient.publisher(0, "/exchanges/amq.fanout"));
         raiseAlarm();
-        talk.publish(0, Conversation.EMPTY_MESSAGE);
+        talk.publish(0, Amqp10Conversation.EMPTY_MESSAGE);
         talk.administer(new Command.Bind(
                 SimulatedNode.VHOST,
                 "amq.fanout",
                 DestinationKind.QUEUE,
-                Conversation.QUEUE,
+                Amqp10Conversation.QUEUE,
                 "",
                 FieldTable.EMPTY,
                 talk.node.broker().operator()));
@@ -254,10 +254,10 @@ class AlarmTest {
     void aBlockedMessageIsNotPublishedIfItsUserHasLostThePermission() {
         talk.fill(0);
         raiseAlarm();
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         talk.administer(new Command.SetPermission(SimulatedNode.VHOST, "guest", Permission.of("", "", "")));
         clearAlarm();
-        Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", "amq.default");
+        Amqp10Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", "amq.default");
         assertThat(talk.queue().ready()).isZero();
     }
 }

@@ -30,15 +30,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The answer to an attach states the settings in effect, and a request that could lose messages is refused. */
 class AttachTest {
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     @BeforeEach
     void connect() throws Exception {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
     }
 
     private void attach(String address, Consumer<Source> with) {
-        Attach attach = FrameClient.consumer(0, Conversation.QUEUE, true);
+        Attach attach = FrameClient.consumer(0, Amqp10Conversation.QUEUE, true);
         Source source = (Source) attach.getSource();
         source.setAddress(address);
         with.accept(source);
@@ -76,7 +76,7 @@ class AttachTest {
         talk.fill(3);
         attach(address, with);
         assertThat(talk.last(Attach.class).getSource()).isNull();
-        Conversation.expect(talk.last(Detach.class).getError(), "amqp:not-implemented", text);
+        Amqp10Conversation.expect(talk.last(Detach.class).getError(), "amqp:not-implemented", text);
         talk.grant(0, 10);
         assertThat(talk.received()).isEmpty();
         assertThat(talk.queue().ready()).isEqualTo(3);
@@ -130,7 +130,7 @@ class AttachTest {
         assertThat(talk.last(Attach.class).getSource().getAddress()).isEqualTo(address);
         talk.grant(0, 1);
         talk.say(FrameClient.publisher(1, "/topic/news.today"));
-        talk.publish(1, Conversation.EMPTY_MESSAGE);
+        talk.publish(1, Amqp10Conversation.EMPTY_MESSAGE);
         assertThat(talk.received()).hasSize(1);
         talk.detach(0, true);
         assertThat(talk.node.vhost().queues()).hasSize(1);
@@ -139,7 +139,7 @@ class AttachTest {
     @Test
     void aSubscriptionThatCannotBeBoundLeavesNoQueue() {
         attach("/exchange/missing/key", source -> {});
-        Conversation.expect(talk.last(Detach.class).getError(), "amqp:not-found", "missing");
+        Amqp10Conversation.expect(talk.last(Detach.class).getError(), "amqp:not-found", "missing");
         assertThat(talk.node.vhost().queues()).hasSize(1);
     }
 
@@ -148,7 +148,7 @@ class AttachTest {
     void aDetachIsAnsweredWithTheSameClosedFlag(boolean closed) {
         talk.fill(1);
         for (int round = 0; round < 2; round++) {
-            talk.say(FrameClient.consumer(0, Conversation.QUEUE, false));
+            talk.say(FrameClient.consumer(0, Amqp10Conversation.QUEUE, false));
             talk.grant(0, 1);
             assertThat(talk.heard(Transfer.class)).hasSize(1);
             talk.detach(0, closed);

@@ -23,11 +23,11 @@ class BuffersTest {
 
     /** One message of {@link #FRAMES} transfers, over the link with the handle 9. */
     private static final class Upload {
-        private final Conversation talk;
+        private final Amqp10Conversation talk;
         private final Transfer transfer;
         private int sent;
 
-        Upload(Conversation talk) {
+        Upload(Amqp10Conversation talk) {
             this.talk = talk;
             talk.fill(0);
             this.transfer = talk.transfer(9);
@@ -53,16 +53,16 @@ class BuffersTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 10_000})
     void aDispositionIsReadWhileItsDeliveryIsUnread(int firstWindow) throws Exception {
-        Conversation talk = new Conversation();
+        Amqp10Conversation talk = new Amqp10Conversation();
         Upload upload = new Upload(talk);
         while (!upload.isDone()) {
             upload.sendFrame();
         }
-        talk.say(FrameClient.consumer(0, Conversation.QUEUE, false));
+        talk.say(FrameClient.consumer(0, Amqp10Conversation.QUEUE, false));
         talk.client.stopReading();
-        talk.client.say(Conversation.credit(Conversation.window(0, firstWindow), 0, 1));
+        talk.client.say(Amqp10Conversation.credit(Amqp10Conversation.window(0, firstWindow), 0, 1));
         talk.node.settle();
-        talk.client.say(Conversation.window(0, 10_000));
+        talk.client.say(Amqp10Conversation.window(0, 10_000));
         talk.node.settle();
         assertThat(talk.client.unwrittenBytes()).isGreaterThan((long) FRAMES * FRAME_BYTES);
 
@@ -84,11 +84,11 @@ class BuffersTest {
 
     @Test
     void largeUploadsThatWaitForMemoryDoNotBlockASmallerOne() throws Exception {
-        Conversation first = new Conversation();
+        Amqp10Conversation first = new Amqp10Conversation();
         takeAllBut(3L * FRAMES * FRAME_BYTES, first.node.broker().memory().connections());
         List<Upload> uploads = new ArrayList<>();
         for (int id = 2; id < 7; id++) {
-            uploads.add(new Upload(new Conversation(first.node, id)));
+            uploads.add(new Upload(new Amqp10Conversation(first.node, id)));
         }
         for (int frame = 1; frame < FRAMES; frame++) {
             uploads.stream().filter(upload -> !upload.talk.client.isPaused()).forEach(Upload::sendFrame);
@@ -104,13 +104,13 @@ class BuffersTest {
 
     @Test
     void uploadsThatExceedTheMemoryAllFinish() throws Exception {
-        Conversation first = new Conversation();
+        Amqp10Conversation first = new Amqp10Conversation();
         ConnectionMemory memory = first.node.broker().memory().connections();
         long freeBytes = 3L * FRAMES * FRAME_BYTES;
         long takenBytes = takeAllBut(freeBytes, memory);
         List<Upload> uploads = new ArrayList<>();
         for (int id = 2; id < 14; id++) {
-            uploads.add(new Upload(new Conversation(first.node, id)));
+            uploads.add(new Upload(new Amqp10Conversation(first.node, id)));
         }
         for (int second = 0; !uploads.stream().allMatch(Upload::isDone); second++) {
             assertThat(second).isLessThan(uploads.size() * FRAMES);

@@ -21,19 +21,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a quorum queue reports earlier deliveries to its consumers, as in RabbitMQ 4.2. */
 class DeliveryCountTest {
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     /** Receives the first delivery from a quorum queue whose dead letters go to "q". */
     @BeforeEach
     void deliver() throws Exception {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
         FieldTable arguments = FieldTable.of(Map.of(
                 "x-queue-type",
                 "quorum",
                 "x-dead-letter-exchange",
                 "",
                 "x-dead-letter-routing-key",
-                Conversation.QUEUE));
+                Amqp10Conversation.QUEUE));
         talk.administer(new Command.DeclareQueue(
                 SimulatedNode.VHOST,
                 "quorum",
@@ -44,10 +44,10 @@ class DeliveryCountTest {
                 talk.node.broker().operator()));
         talk.say(FrameClient.publisher(0, "/queues/quorum"));
         talk.say(FrameClient.consumer(1, "quorum", false));
-        talk.say(FrameClient.consumer(2, Conversation.QUEUE, false));
+        talk.say(FrameClient.consumer(2, Amqp10Conversation.QUEUE, false));
         talk.grant(1, 10);
         talk.grant(2, 10);
-        talk.publish(0, Conversation.EMPTY_MESSAGE);
+        talk.publish(0, Amqp10Conversation.EMPTY_MESSAGE);
     }
 
     /** Settles the last delivery and returns the next. */

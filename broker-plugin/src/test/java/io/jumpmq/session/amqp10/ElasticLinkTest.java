@@ -35,11 +35,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ElasticLinkTest {
     private static final String ELASTIC = "elastic";
 
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     @BeforeEach
     void declare() throws IOException {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
         FieldTable arguments = FieldTable.of(Map.of("x-elastic", true, "x-hash-property", "group_id"));
         talk.administer(new Command.DeclareQueue(
                 SimulatedNode.VHOST,
@@ -106,7 +106,7 @@ class ElasticLinkTest {
         attach(0, "x-member-id", "stays");
         attach(1, name, value);
 
-        Conversation.expect(
+        Amqp10Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:precondition-failed", "invalid arg '" + name + "'");
         assertThat(members()).map(ElasticSnapshot.Member::id).containsExactly("stays");
     }
@@ -119,10 +119,10 @@ class ElasticLinkTest {
         attach(0, "x-weight", 1);
         talk.grant(0, 10);
         talk.say(FrameClient.publisher(1, "/queues/" + ELASTIC));
-        talk.publish(1, Conversation.message("", message -> message.setGroupId("a")));
+        talk.publish(1, Amqp10Conversation.message("", message -> message.setGroupId("a")));
         talk.settle(0, 0, Released.getInstance());
         for (String group : List.of("a", "b")) {
-            talk.publish(1, Conversation.message("", message -> message.setGroupId(group)));
+            talk.publish(1, Amqp10Conversation.message("", message -> message.setGroupId(group)));
         }
 
         assertThat(talk.received()).map(Message::getGroupId).containsExactly("a", "b");
@@ -134,12 +134,12 @@ class ElasticLinkTest {
         attach(0, "x-assignment-headers", "true");
         talk.grant(0, 10);
         talk.say(FrameClient.publisher(1, "/queues/" + ELASTIC));
-        talk.publish(1, Conversation.message("", message -> message.setGroupId("a")));
+        talk.publish(1, Amqp10Conversation.message("", message -> message.setGroupId("a")));
 
         assertThat(talk.received().get(0).getMessageAnnotations().getValue())
                 .containsKeys(Symbol.valueOf("x-bucket"), Symbol.valueOf("x-assignment"));
         attach(2, "x-assignment-headers", 1);
-        Conversation.expect(talk.last(Detach.class).getError(), "amqp:precondition-failed", "expected true or false");
+        Amqp10Conversation.expect(talk.last(Detach.class).getError(), "amqp:precondition-failed", "expected true or false");
     }
 
     @Test
@@ -148,7 +148,7 @@ class ElasticLinkTest {
         talk.grant(0, 10);
         talk.say(FrameClient.publisher(1, "/queues/" + ELASTIC));
         for (String group : List.of("a", "a", "b", "c", "b")) {
-            talk.publish(1, Conversation.message("", message -> message.setGroupId(group)));
+            talk.publish(1, Amqp10Conversation.message("", message -> message.setGroupId(group)));
         }
 
         assertThat(talk.received()).map(Message::getGroupId).containsExactly("a", "b", "c");

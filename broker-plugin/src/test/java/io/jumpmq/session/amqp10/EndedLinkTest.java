@@ -20,29 +20,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EndedLinkTest {
     private static final byte[] PART = new byte[100_000];
 
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     @BeforeEach
     void connect() throws Exception {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
         talk.fill(0);
     }
 
     private void expectTheSessionToGoOn() {
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         assertThat(talk.last(Disposition.class).getState()).isInstanceOf(Accepted.class);
         assertThat(talk.queue().ready()).isEqualTo(1);
     }
 
     @Test
     void theRestOfAnOversizedMessageIsDiscarded() {
-        talk.say(FrameClient.publisher(0, "/queues/" + Conversation.QUEUE));
+        talk.say(FrameClient.publisher(0, "/queues/" + Amqp10Conversation.QUEUE));
         Transfer transfer = talk.transfer(0);
         transfer.setMore(true);
         for (int bytes = 0; bytes <= ConnectionSettings.DEFAULT.maxMessageBytes(); bytes += PART.length) {
             talk.say(0, transfer, PART);
         }
-        Conversation.expect(talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "larger than");
+        Amqp10Conversation.expect(talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "larger than");
         talk.say(0, transfer, PART);
         transfer.setMore(false);
         talk.say(0, transfer, PART);

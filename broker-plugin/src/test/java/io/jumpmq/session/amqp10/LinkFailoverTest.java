@@ -3,7 +3,7 @@ package io.jumpmq.session.amqp10;
 import static io.jumpmq.cluster.ThreeBrokers.LEADER;
 import static io.jumpmq.cluster.ThreeBrokers.STABLE;
 import static io.jumpmq.cluster.ThreeBrokers.THIRD;
-import static io.jumpmq.session.amqp10.Conversation.QUEUE;
+import static io.jumpmq.session.amqp10.Amqp10Conversation.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.cluster.ThreeBrokers;
@@ -29,7 +29,7 @@ class LinkFailoverTest {
 
     private final List<Object> frames = new ArrayList<>();
     private ThreeBrokers cluster;
-    private Conversation session;
+    private Amqp10Conversation session;
 
     @BeforeEach
     void startCluster() throws IOException {
@@ -37,7 +37,7 @@ class LinkFailoverTest {
     }
 
     private void attach() {
-        session = new Conversation(cluster.node(STABLE), 1);
+        session = new Amqp10Conversation(cluster.node(STABLE), 1);
         session.say(FrameClient.publisher(PUBLISHER, "/queues/" + QUEUE));
         session.say(FrameClient.consumer(CONSUMER, QUEUE, false));
         run(200);
@@ -53,7 +53,7 @@ class LinkFailoverTest {
 
     private void publish(int from, int to) {
         for (int i = from; i < to; i++) {
-            session.publish(PUBLISHER, Conversation.message(i, message -> message.setDurable(true)));
+            session.publish(PUBLISHER, Amqp10Conversation.message(i, message -> message.setDurable(true)));
         }
         run(0);
     }
@@ -93,7 +93,7 @@ class LinkFailoverTest {
         attach();
         publish(0, 2);
         cluster.freeze(LEADER);
-        Flow drain = Conversation.credit(Conversation.window(0, 10_000), CONSUMER, 5);
+        Flow drain = Amqp10Conversation.credit(Amqp10Conversation.window(0, 10_000), CONSUMER, 5);
         drain.setDrain(true);
         session.say(drain);
         frames.clear();

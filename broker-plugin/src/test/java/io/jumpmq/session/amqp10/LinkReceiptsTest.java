@@ -34,14 +34,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LinkReceiptsTest {
     private static final Symbol RECEIPT = Symbol.valueOf("x-receipt");
 
-    private Conversation sender;
-    private Conversation worker;
+    private Amqp10Conversation sender;
+    private Amqp10Conversation worker;
     private int links;
 
     @BeforeEach
     void declare() throws IOException {
-        sender = new Conversation();
-        worker = new Conversation(sender.node, 2);
+        sender = new Amqp10Conversation();
+        worker = new Amqp10Conversation(sender.node, 2);
         declare("work", Map.of("x-queue-type", "elastic", "x-bucket-prefetch", 0, "x-consumer-timeout", 10_000));
     }
 
@@ -61,7 +61,7 @@ class LinkReceiptsTest {
         for (int i = 0; i < messages; i++) {
             sender.publish(
                     links,
-                    Conversation.message(
+                    Amqp10Conversation.message(
                             "job", message -> message.setMessageAnnotations(new MessageAnnotations(annotations))));
         }
         Attach attach = FrameClient.consumer(0, queue, false);
@@ -87,7 +87,7 @@ class LinkReceiptsTest {
         sender.say(FrameClient.publisher(++links, "/exchanges/amq.delivery/" + verb));
         sender.publish(
                 links,
-                Conversation.message(
+                Amqp10Conversation.message(
                         "",
                         message -> message.setApplicationProperties(
                                 new ApplicationProperties(Map.of("receipt", receipt, "ms", millis)))));
@@ -199,7 +199,7 @@ class LinkReceiptsTest {
 
     @Test
     void aQueueWithoutDelayedRetryRefusesAPostponementAndTheWorkerKeepsItsDelivery() {
-        consume(Conversation.QUEUE, 1, Map.of(Symbol.valueOf("x-receipts"), true), Map.of());
+        consume(Amqp10Conversation.QUEUE, 1, Map.of(Symbol.valueOf("x-receipts"), true), Map.of());
 
         assertThat(cause(request("postpone", annotation(0, RECEIPT), 0))).contains("need delayed retry");
         assertThat(request("extend", annotation(0, RECEIPT), 5_000)).isInstanceOf(Accepted.class);
@@ -207,7 +207,7 @@ class LinkReceiptsTest {
 
     @Test
     void aBackOffInAnOutcomeClosesTheLinkOfAQueueWithoutDelayedRetry() {
-        consume(Conversation.QUEUE, 1, Map.of(), Map.of());
+        consume(Amqp10Conversation.QUEUE, 1, Map.of(), Map.of());
         Modified outcome = new Modified();
         outcome.setMessageAnnotations(Map.of(Symbol.valueOf("x-opt-back-off"), 30_000));
 
@@ -248,7 +248,7 @@ class LinkReceiptsTest {
 
     @Test
     void anApplicationsOwnAnnotationOfThatNameIsKept() {
-        consume(Conversation.QUEUE, 1, Map.of(), Map.of(RECEIPT, "invoice-17"));
+        consume(Amqp10Conversation.QUEUE, 1, Map.of(), Map.of(RECEIPT, "invoice-17"));
         assertThat(annotation(0, RECEIPT)).isEqualTo("invoice-17");
     }
 }

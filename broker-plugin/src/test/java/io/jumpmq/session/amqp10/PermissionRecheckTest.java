@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PermissionRecheckTest {
     private static final int MANAGEMENT = 1;
 
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     @BeforeEach
     void connect() throws Exception {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
         talk.say(MANAGEMENT, FrameClient.begin(100), new byte[0]);
         talk.attachManagement(MANAGEMENT);
     }
@@ -60,7 +60,7 @@ class PermissionRecheckTest {
                 new Command.SetPermission(SimulatedNode.VHOST, "guest", Permission.of(".*", "^amq.gen", "^amq.gen")));
         refresh();
         assertThat(talk.heard(End.class)).hasSize(1);
-        Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", resource);
+        Amqp10Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", resource);
         refresh();
     }
 
@@ -71,6 +71,6 @@ class PermissionRecheckTest {
         TopicPermission others = TopicPermission.of("guest", SimulatedNode.VHOST, "other", "other");
         talk.administer(new Command.SetTopicPermission(SimulatedNode.VHOST, "guest", "amq.topic", others));
         refresh();
-        Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", "key");
+        Amqp10Conversation.expect(talk.last(End.class).getError(), "amqp:unauthorized-access", "key");
     }
 }

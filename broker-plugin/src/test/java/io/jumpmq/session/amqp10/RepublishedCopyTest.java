@@ -18,17 +18,17 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the original as an unsettled delivery.
  */
 class RepublishedCopyTest {
-    private static final byte[] ORDER = Conversation.message("order", message -> message.setMessageId("17"));
+    private static final byte[] ORDER = Amqp10Conversation.message("order", message -> message.setMessageId("17"));
 
     @ParameterizedTest(name = "detaches: {0}")
     @ValueSource(booleans = {false, true})
     void aRepublishedCopyIsNotADuplicateUntilTheOriginalIsSettledOrRequeued(boolean detaches) throws IOException {
-        Conversation talk = new Conversation();
+        Amqp10Conversation talk = new Amqp10Conversation();
         Map<String, Object> window = Map.of("deduplication-window", 600_000);
         talk.administer(
                 new Command.SetPolicy(SimulatedNode.VHOST, Policy.of("p", "", Policy.Target.QUEUES, 0, window, false)));
-        talk.say(FrameClient.publisher(0, "/queues/" + Conversation.QUEUE));
-        talk.say(FrameClient.consumer(1, Conversation.QUEUE, false));
+        talk.say(FrameClient.publisher(0, "/queues/" + Amqp10Conversation.QUEUE));
+        talk.say(FrameClient.consumer(1, Amqp10Conversation.QUEUE, false));
         talk.grant(1, 10);
 
         talk.publish(0, ORDER);

@@ -40,13 +40,13 @@ class ReturnedDeliveriesTest {
     private static final String WORK = "work";
     private static final int LINK = 1;
 
-    private Conversation talk;
+    private Amqp10Conversation talk;
     private int connections = 1;
 
     /** Creates a queue with two messages. A message's first failure dead-letters it to the queue "q". */
     @BeforeEach
     void fill() throws IOException {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
         FieldTable arguments = FieldTable.of(Map.of(
                 "x-queue-type",
                 "quorum",
@@ -59,7 +59,7 @@ class ReturnedDeliveriesTest {
                 "x-dead-letter-exchange",
                 "",
                 "x-dead-letter-routing-key",
-                Conversation.QUEUE));
+                Amqp10Conversation.QUEUE));
         talk.administer(new Command.DeclareQueue(
                 SimulatedNode.VHOST,
                 WORK,
@@ -69,12 +69,12 @@ class ReturnedDeliveriesTest {
                 arguments,
                 talk.node.broker().operator()));
         talk.say(FrameClient.publisher(0, "/queues/" + WORK));
-        talk.publish(0, Conversation.EMPTY_MESSAGE);
-        talk.publish(0, Conversation.EMPTY_MESSAGE);
+        talk.publish(0, Amqp10Conversation.EMPTY_MESSAGE);
+        talk.publish(0, Amqp10Conversation.EMPTY_MESSAGE);
     }
 
-    private Conversation worker(Map<Symbol, Object> properties) {
-        Conversation worker = new Conversation(talk.node, ++connections);
+    private Amqp10Conversation worker(Map<Symbol, Object> properties) {
+        Amqp10Conversation worker = new Amqp10Conversation(talk.node, ++connections);
         Attach attach = FrameClient.consumer(LINK, WORK, false);
         attach.setProperties(properties);
         worker.say(attach);
@@ -82,7 +82,7 @@ class ReturnedDeliveriesTest {
         return worker;
     }
 
-    private static void end(Conversation worker, String what, ErrorCondition error) {
+    private static void end(Amqp10Conversation worker, String what, ErrorCondition error) {
         Detach detach = new Detach();
         detach.setHandle(UnsignedInteger.valueOf(LINK));
         detach.setError(error);
@@ -109,7 +109,7 @@ class ReturnedDeliveriesTest {
         ErrorCondition error = new ErrorCondition(AmqpError.INTERNAL_ERROR, "crashed");
         end(worker(Map.of()), what, error);
         end(worker(Map.of()), what, null);
-        Conversation third = worker(Map.of());
+        Amqp10Conversation third = worker(Map.of());
         assertThat(third.received()).hasSize(1);
         third.settle(0, 0, Accepted.getInstance());
         assertThat(third.received()).hasSize(2);
@@ -127,11 +127,11 @@ class ReturnedDeliveriesTest {
     @ParameterizedTest
     @ValueSource(strings = {"session", "connection"})
     void aTrialCountsNoFailureIfTheWorkerAlsoHadARedeliveredMessageOfAnotherQueue(String what) {
-        talk.say(FrameClient.publisher(1, "/queues/" + Conversation.QUEUE));
-        talk.publish(1, Conversation.EMPTY_MESSAGE);
+        talk.say(FrameClient.publisher(1, "/queues/" + Amqp10Conversation.QUEUE));
+        talk.publish(1, Amqp10Conversation.EMPTY_MESSAGE);
         for (int start = 0; start < 3; start++) {
-            Conversation worker = worker(Map.of());
-            worker.say(FrameClient.consumer(LINK + 1, Conversation.QUEUE, false));
+            Amqp10Conversation worker = worker(Map.of());
+            worker.say(FrameClient.consumer(LINK + 1, Amqp10Conversation.QUEUE, false));
             worker.grant(LINK + 1, 10);
             end(worker, what, null);
         }
@@ -149,7 +149,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aConsumerChoosesTheTimeOfOneRetry() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         worker.settle(0, 0, retryAt(Date.from(Instant.ofEpochMilli(talk.node.nowMillis() + 30_500))));
         talk.node.advance(30_000);
         worker.pause();
@@ -166,7 +166,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aTimeThatHasPassedLeavesTheQueuesDelay() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         worker.settle(0, 0, retryAt(Date.from(Instant.ofEpochMilli(talk.node.nowMillis() - 1))));
         talk.node.advance(590_000);
         worker.pause();
@@ -179,7 +179,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void anInvalidTimeForARetryIsIgnored() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         worker.settle(0, 0, retryAt("soon"));
         talk.node.advance(590_000);
         worker.pause();
@@ -192,7 +192,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aConsumerBacksOff() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         Modified modified = new Modified();
         modified.setMessageAnnotations(Map.of(Symbol.valueOf("x-opt-back-off"), 30_000));
         worker.settle(0, 0, modified);
@@ -217,10 +217,10 @@ class ReturnedDeliveriesTest {
                 false,
                 arguments,
                 talk.node.broker().operator()));
-        Conversation worker = new Conversation(talk.node, ++connections);
+        Amqp10Conversation worker = new Amqp10Conversation(talk.node, ++connections);
         worker.say(FrameClient.publisher(0, "/queues/keyed"));
-        worker.publish(0, Conversation.EMPTY_MESSAGE);
-        worker.publish(0, Conversation.EMPTY_MESSAGE);
+        worker.publish(0, Amqp10Conversation.EMPTY_MESSAGE);
+        worker.publish(0, Amqp10Conversation.EMPTY_MESSAGE);
         worker.say(FrameClient.consumer(LINK, "keyed", false));
         worker.grant(LINK, 10);
         worker.settle(1, 1, Accepted.getInstance());
@@ -238,7 +238,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aConsumerTimeoutSetOnTheLinkRequeuesItsDeliveriesWithoutCountingAFailure() {
-        Conversation worker = worker(Map.of(Symbol.valueOf("rabbitmq:consumer-timeout"), UnsignedInteger.valueOf(50)));
+        Amqp10Conversation worker = worker(Map.of(Symbol.valueOf("rabbitmq:consumer-timeout"), UnsignedInteger.valueOf(50)));
         worker.pause();
         worker.client.tick();
         worker.pause();
@@ -257,8 +257,8 @@ class ReturnedDeliveriesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aReleaseAfterTheLinkWasStoppedStartsNoRetryDelay(boolean drains) {
-        Conversation worker = worker(Map.of());
-        Flow stop = Conversation.credit(Conversation.window(2, 10_000), LINK, drains ? 10 : 2);
+        Amqp10Conversation worker = worker(Map.of());
+        Flow stop = Amqp10Conversation.credit(Amqp10Conversation.window(2, 10_000), LINK, drains ? 10 : 2);
         stop.setDrain(drains);
         worker.say(stop);
         worker.settle(0, 1, Released.getInstance());
@@ -269,7 +269,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aReleaseThatArrivesWithTheDetachStartsNoRetryDelay() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         Disposition release = new Disposition();
         release.setRole(Role.RECEIVER);
         release.setFirst(UnsignedInteger.ZERO);
@@ -290,7 +290,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aReleaseOnARunningLinkStartsARetryDelayAndAFailureOnAStoppedLinkStillCounts() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         worker.settle(0, 0, Released.getInstance());
         worker.grant(LINK, 2);
         Modified failed = new Modified();
@@ -304,7 +304,7 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aReleasedMessageHasNoDeliveryCount() {
-        Conversation worker = worker(Map.of());
+        Amqp10Conversation worker = worker(Map.of());
         worker.settle(0, 0, Released.getInstance());
         talk.node.advance(600_000);
         worker.pause();
@@ -327,7 +327,7 @@ class ReturnedDeliveriesTest {
                 arguments,
                 talk.node.broker().operator()));
         talk.say(FrameClient.publisher(2, "/queues/jobs"));
-        talk.publish(2, Conversation.EMPTY_MESSAGE);
+        talk.publish(2, Amqp10Conversation.EMPTY_MESSAGE);
         talk.say(FrameClient.consumer(LINK, "jobs", false));
         talk.grant(LINK, 10);
         for (int second = 0; second < 130; second++) {
@@ -335,7 +335,7 @@ class ReturnedDeliveriesTest {
             talk.client.tick();
         }
 
-        Conversation next = new Conversation(talk.node, ++connections);
+        Amqp10Conversation next = new Amqp10Conversation(talk.node, ++connections);
         next.say(FrameClient.consumer(LINK, "jobs", false));
         next.grant(LINK, 10);
         talk.node.advance(10_000);

@@ -27,15 +27,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UnsignedFieldsTest {
     private static final long TOP = 0xffff_ffffL;
 
-    private Conversation talk;
+    private Amqp10Conversation talk;
 
     @BeforeEach
     void connect() throws Exception {
-        talk = new Conversation();
+        talk = new Amqp10Conversation();
     }
 
     private void consume(boolean settled, String maxMessageSize) {
-        Attach attach = FrameClient.consumer(0, Conversation.QUEUE, settled);
+        Attach attach = FrameClient.consumer(0, Amqp10Conversation.QUEUE, settled);
         attach.setMaxMessageSize(UnsignedLong.valueOf(maxMessageSize));
         talk.say(attach);
     }
@@ -54,12 +54,12 @@ class UnsignedFieldsTest {
     @ValueSource(booleans = {true, false})
     void aMessageBeyondMaxMessageSizeEndsTheLinkAndStaysInItsQueue(boolean settled) {
         talk.fill(1);
-        talk.publish(9, Conversation.message("x".repeat(1_000)));
-        talk.publish(9, Conversation.message("small"));
+        talk.publish(9, Amqp10Conversation.message("x".repeat(1_000)));
+        talk.publish(9, Amqp10Conversation.message("small"));
         consume(settled, "500");
         talk.grant(0, 10);
         assertThat(talk.received()).hasSize(1);
-        Conversation.expect(
+        Amqp10Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "max-message-size 500");
         assertThat(talk.queue().ready()).isEqualTo(settled ? 2 : 3);
         assertThat(talk.heard(End.class)).isEmpty();
@@ -77,13 +77,13 @@ class UnsignedFieldsTest {
                 arguments,
                 talk.node.broker().operator()));
         talk.say(FrameClient.publisher(1, "/queues/limited"));
-        talk.publish(1, Conversation.message("x".repeat(1_000)));
-        talk.publish(1, Conversation.message("behind it"));
+        talk.publish(1, Amqp10Conversation.message("x".repeat(1_000)));
+        talk.publish(1, Amqp10Conversation.message("behind it"));
         Attach attach = FrameClient.consumer(0, "limited", false);
         attach.setMaxMessageSize(UnsignedLong.valueOf(500));
         talk.say(attach);
         talk.grant(0, 10);
-        Conversation.expect(
+        Amqp10Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "stays in its queue");
         assertThat(talk.node.vhost().requireQueue("limited").port().figures().ready())
                 .isEqualTo(2);
@@ -91,7 +91,7 @@ class UnsignedFieldsTest {
 
     @Test
     void aDirectReplyBeyondMaxMessageSizeEndsItsLink() {
-        Attach attach = FrameClient.consumer(0, Conversation.QUEUE, true);
+        Attach attach = FrameClient.consumer(0, Amqp10Conversation.QUEUE, true);
         Source dynamic = new Source();
         dynamic.setDynamic(true);
         attach.setSource(dynamic);
@@ -100,11 +100,11 @@ class UnsignedFieldsTest {
         String address = talk.last(Attach.class).getSource().getAddress();
         talk.grant(0, 1);
         talk.say(FrameClient.publisher(1, address));
-        talk.publish(1, Conversation.message("x".repeat(1_000)));
+        talk.publish(1, Amqp10Conversation.message("x".repeat(1_000)));
         assertThat(talk.received()).isEmpty();
         assertThat(talk.node.broker().counters().drops().total(DropReason.REPLY_UNDELIVERABLE))
                 .isEqualTo(1);
-        Conversation.expect(
+        Amqp10Conversation.expect(
                 talk.last(Detach.class).getError(), "amqp:link:message-size-exceeded", "max-message-size 500");
     }
 
@@ -112,11 +112,11 @@ class UnsignedFieldsTest {
     void aWindowSmallerThanTheTransfersInFlightCountsAsClosed() {
         talk.fill(30);
         consume(false, "0");
-        talk.say(Conversation.credit(Conversation.window(0, 10), 0, 100));
-        talk.say(Conversation.window(5, 0));
-        talk.say(Conversation.window(5, 4));
+        talk.say(Amqp10Conversation.credit(Amqp10Conversation.window(0, 10), 0, 100));
+        talk.say(Amqp10Conversation.window(5, 0));
+        talk.say(Amqp10Conversation.window(5, 4));
         assertThat(talk.received()).hasSize(10);
-        talk.say(Conversation.window(5, 7));
+        talk.say(Amqp10Conversation.window(5, 7));
         assertThat(talk.received()).hasSize(12);
     }
 
@@ -125,8 +125,8 @@ class UnsignedFieldsTest {
     void aHugeSessionWindowAllowsDeliveries(long window) {
         talk.fill(30);
         consume(false, "0");
-        talk.say(Conversation.credit(Conversation.window(0, 10), 0, 100));
-        talk.say(Conversation.window(5, window));
+        talk.say(Amqp10Conversation.credit(Amqp10Conversation.window(0, 10), 0, 100));
+        talk.say(Amqp10Conversation.window(5, window));
         assertThat(talk.received()).hasSize(30);
     }
 
@@ -134,7 +134,7 @@ class UnsignedFieldsTest {
     void creditSmallerThanTheDeliveriesInFlightCountsAsZero() {
         talk.fill(30);
         consume(false, "0");
-        talk.say(Conversation.credit(Conversation.window(0, 10), 0, 20));
+        talk.say(Amqp10Conversation.credit(Amqp10Conversation.window(0, 10), 0, 20));
         talk.grant(0, 5);
         assertThat(talk.received()).hasSize(10);
         talk.grant(0, 12);
@@ -146,12 +146,12 @@ class UnsignedFieldsTest {
         talk.fill(0);
         List<Object> priorities = List.of(1, UnsignedInteger.MAX_VALUE);
         for (int handle = 0; handle < priorities.size(); handle++) {
-            Attach attach = FrameClient.consumer(handle, Conversation.QUEUE, false);
+            Attach attach = FrameClient.consumer(handle, Amqp10Conversation.QUEUE, false);
             attach.setProperties(Map.of(Symbol.valueOf("rabbitmq:priority"), priorities.get(handle)));
             talk.say(attach);
             talk.grant(handle, 1);
         }
-        talk.publish(9, Conversation.EMPTY_MESSAGE);
+        talk.publish(9, Amqp10Conversation.EMPTY_MESSAGE);
         // The broker's handle 2 belongs to the third link that was attached: the consumer with the huge priority.
         assertThat(talk.last(Transfer.class).getHandle().intValue()).isEqualTo(2);
     }

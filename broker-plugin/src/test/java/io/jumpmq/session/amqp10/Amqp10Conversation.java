@@ -34,7 +34,7 @@ import org.apache.qpid.proton.message.Message;
  * A test helper for one AMQP 1.0 session between a {@link FrameClient} and a simulated node that has the queue "q".
  * Each method that sends a frame also runs all of the node's resulting tasks.
  */
-final class Conversation {
+final class Amqp10Conversation {
     static final String QUEUE = "q";
     static final byte[] EMPTY_MESSAGE = {0, 0x53, Sections.DATA, (byte) 0xa0, 0};
 
@@ -47,11 +47,11 @@ final class Conversation {
     private final List<Message> received = new ArrayList<>();
     private int nextDeliveryId;
 
-    Conversation() throws IOException {
+    Amqp10Conversation() throws IOException {
         this(FrameClient.node(Simulation.inOrder(1_700_000_000_000L), QUEUE), 1);
     }
 
-    Conversation(SimulatedNode node, int id) {
+    Amqp10Conversation(SimulatedNode node, int id) {
         this.node = node;
         this.client = new FrameClient(node, id, ConnectionSettings.DEFAULT).open();
         listen();

@@ -17,7 +17,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Both ends of a link on one thread. A seed decides in what pieces bytes arrive, and which end runs next. */
-final class Conversation {
+final class LinkConversation {
     static final UUID CLUSTER = new UUID(7, 7);
     static final NodeIdentity ONE = node(1);
     static final NodeIdentity TWO = node(2);
@@ -29,7 +29,7 @@ final class Conversation {
     final End called = new End();
     long nowMillis = 1_000_000;
 
-    Conversation(long seed) {
+    LinkConversation(long seed) {
         random = new SplittableRandom(seed);
     }
 
@@ -42,15 +42,15 @@ final class Conversation {
                 () -> node, secret == null ? null : ClusterSecret.of(secret), secret == null, random.split());
     }
 
-    Conversation begin(Credentials one, Credentials other, Service service, @Nullable NodeId expected) {
+    LinkConversation begin(Credentials one, Credentials other, Service service, @Nullable NodeId expected) {
         called.machine = LinkMachine.called(other, called, nowMillis);
         caller.machine = LinkMachine.calling(one, caller, nowMillis, service, 0, expected);
         return this;
     }
 
     /** Opens a link between two nodes that share a secret. */
-    static Conversation open(long seed) {
-        Conversation open = new Conversation(seed);
+    static LinkConversation open(long seed) {
+        LinkConversation open = new LinkConversation(seed);
         open.begin(open.of(ONE, "secret"), open.of(TWO, "secret"), Service.QUEUES, TWO.node())
                 .run();
         assertThat(open.caller.link).isNotNull();

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * &lt; closed                                    the broker closes the connection
  * </pre>
  */
-final class Conversation {
+final class ScriptedConversation {
     private static final Pattern WORD = Pattern.compile("(?:([\\w-]+)=)?(\"(?:[^\"\\\\]|\\\\.)*\"|\\{[^}]*}|\\S+)");
     private static final Pattern ENTRY = Pattern.compile("([^:,{}\\s]+): *(\"[^\"]*\"|[^,}]+)");
     private static final Map<String, Class<?>> METHODS = Arrays.stream(Method.class.getPermittedSubclasses())
@@ -72,7 +72,7 @@ final class Conversation {
         void hangUp() throws IOException;
     }
 
-    Conversation(String name, Peer peer) {
+    ScriptedConversation(String name, Peer peer) {
         this.name = name;
         this.peer = peer;
     }
