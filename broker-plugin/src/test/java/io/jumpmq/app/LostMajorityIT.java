@@ -65,14 +65,14 @@ class LostMajorityIT {
         awaitReplicas(nodes.get(0));
         rehearsal.stop();
         CommandLineRun.of("store", "recover", rehearsal.directory().toString(), "--yes");
-        Ledger ledger = new Ledger(nodes.get(0), "ring");
+        RecordingPublisher ledger = new RecordingPublisher(nodes.get(0), "ring");
 
         rehearsal.start().awaitReady();
 
         NodeProcess.await("a refusal", () -> nodes.get(0).log().contains("Unless that was a rehearsal"));
         ledger.awaitConfirms();
         ledger.stop();
-        Ledger.check(List.of(ledger), nodes.get(1), REPLICATED);
+        RecordingPublisher.check(List.of(ledger), nodes.get(1), REPLICATED);
         assertThat(nodes.get(0).log() + nodes.get(1).log()).doesNotContain("Out of service");
     }
 
@@ -83,7 +83,7 @@ class LostMajorityIT {
         NodeProcess survivor = nodes.get(2);
         declare(lost);
         awaitReplicas(lost);
-        Ledger ledger = new Ledger(lost, "ring");
+        RecordingPublisher ledger = new RecordingPublisher(lost, "ring");
         ledger.awaitConfirms();
         ledger.stop();
         String ring = survivor.get("rings/%2F/ring").path("digest").asText();
@@ -140,7 +140,7 @@ class LostMajorityIT {
                         .out())
                 .contains("queue 'classic' in vhost '/' keeps");
 
-        Ledger.check(List.of(ledger), nodes.get(3), REPLICATED);
+        RecordingPublisher.check(List.of(ledger), nodes.get(3), REPLICATED);
         NodeProcess.await(
                 "no problem is left",
                 () -> survivor.get("problems").path("problems").isEmpty());

@@ -128,28 +128,28 @@ class PartitionIT {
     }
 
     /** Gives each node a queue, and a publisher that publishes to all queues. */
-    private List<Ledger> publish() throws Exception {
+    private List<RecordingPublisher> publish() throws Exception {
         for (NodeProcess node : nodes.all()) {
             bind(node);
         }
-        List<Ledger> ledgers = new ArrayList<>();
+        List<RecordingPublisher> ledgers = new ArrayList<>();
         for (NodeProcess node : nodes.all()) {
-            ledgers.add(new Ledger(node, "orders"));
+            ledgers.add(new RecordingPublisher(node, "orders"));
         }
         return ledgers;
     }
 
     /** @param sentAway the publisher whose connection has been closed, if any */
-    private void check(List<Ledger> ledgers, @Nullable Ledger sentAway) throws Exception {
+    private void check(List<RecordingPublisher> ledgers, @Nullable RecordingPublisher sentAway) throws Exception {
         history.check();
-        for (Ledger ledger : ledgers) {
+        for (RecordingPublisher ledger : ledgers) {
             if (!ledger.equals(sentAway)) {
                 ledger.stop();
             }
         }
         List<String> names =
                 IntStream.rangeClosed(1, queues).mapToObj(i -> "q" + i).toList();
-        Ledger.check(ledgers, nodes.all().get(0), names);
+        RecordingPublisher.check(ledgers, nodes.all().get(0), names);
     }
 
     /**
@@ -158,7 +158,7 @@ class PartitionIT {
      */
     @Test
     void bothSidesOfAPartitionAgreeSoonAfterItAndHaveLostNothing() throws Exception {
-        List<Ledger> ledgers = publish();
+        List<RecordingPublisher> ledgers = publish();
         NodeProcess alone = leader();
         assertThat(declare(alone, "spare")).isEqualTo(201);
         List<NodeProcess> others = nodes.others(alone);
@@ -176,7 +176,7 @@ class PartitionIT {
         NodeProcess.await(
                 "the others go on",
                 () -> others.get(0).get("cluster").path("quorum").asBoolean(false));
-        Ledger sentAway = ledgers.get(nodes.all().indexOf(alone));
+        RecordingPublisher sentAway = ledgers.get(nodes.all().indexOf(alone));
         sentAway.awaitDisconnect();
         while (millisSince(cut) < TimeUnit.SECONDS.toMillis(PARTITION_SECONDS)) {
             assertThat(refuse(alone)).isLessThan(AT_ONCE_MILLIS);
@@ -199,7 +199,7 @@ class PartitionIT {
     @Test
     void slowAndLossyLinksLoseNoMessage() throws Exception {
         nodes.all().forEach(node -> nodes.proxy(node).slow(50, 1));
-        List<Ledger> ledgers = publish();
+        List<RecordingPublisher> ledgers = publish();
         for (int i = 0; i < 10; i++) {
             long since = System.nanoTime();
             bind(nodes.others(leader()).get(i % 2));

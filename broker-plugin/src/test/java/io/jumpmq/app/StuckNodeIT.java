@@ -151,7 +151,7 @@ class StuckNodeIT {
     void aNodeThatSpinsLeavesServiceAndThenExitsWithoutLoss() throws Exception {
         NodeProcess node = startAlone(add("alone", STALLS_SOON, HANGS_SOON));
         declare(node, "classic");
-        Ledger ledger = new Ledger(node, "work");
+        RecordingPublisher ledger = new RecordingPublisher(node, "work");
         ledger.awaitConfirms();
 
         trigger(node.connect(), "spin");
@@ -167,7 +167,7 @@ class StuckNodeIT {
         ledger.awaitDisconnect();
         assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
         assertThat(node.log()).contains("has made no progress for over " + HUNG_SECONDS + " s");
-        Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
+        RecordingPublisher.check(List.of(ledger), startAlone(node), List.of("q"));
     }
 
     @Test
@@ -175,7 +175,7 @@ class StuckNodeIT {
     void aSuspendedProcessIsNotStuckAndSigtermEndsAStuckOne() throws Exception {
         NodeProcess node = startAlone(add("alone", STALLS_SOON, HANGS_LATE));
         declare(node, "classic");
-        Ledger ledger = new Ledger(node, "work");
+        RecordingPublisher ledger = new RecordingPublisher(node, "work");
         ledger.awaitConfirms();
 
         node.signal("STOP");
@@ -194,7 +194,7 @@ class StuckNodeIT {
         assertThat(node.awaitEnd()).isEqualTo(EXIT_CODE);
         assertThat(node.log()).contains("the shutdown cannot finish");
         ledger.awaitDisconnect();
-        Ledger.check(List.of(ledger), startAlone(node), List.of("q"));
+        RecordingPublisher.check(List.of(ledger), startAlone(node), List.of("q"));
     }
 
     /** A named pipe without a reader blocks its writer, as a frozen file system does. */
@@ -240,8 +240,8 @@ class StuckNodeIT {
         declare(stuck, "quorum");
         other.awaitBindings("work", 1);
         assertThat(other.get("queues/%2F/q").path("leader").asText()).contains("n1");
-        List<Ledger> ledgers = List.of(new Ledger(stuck, "work"), new Ledger(other, "work"));
-        ledgers.forEach(Ledger::awaitConfirms);
+        List<RecordingPublisher> ledgers = List.of(new RecordingPublisher(stuck, "work"), new RecordingPublisher(other, "work"));
+        ledgers.forEach(RecordingPublisher::awaitConfirms);
 
         trigger(stuck.connect(), "sleep");
 
@@ -254,7 +254,7 @@ class StuckNodeIT {
         Files.delete(sleeping);
         awaitReadiness(stuck, 200);
         ledgers.get(1).stop();
-        Ledger.check(ledgers, stuck, List.of("q"));
+        RecordingPublisher.check(ledgers, stuck, List.of("q"));
     }
 
     private JumpMq startEmbedded() throws IOException {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param owed the messages that had been confirmed when the process ended
  * @param log the records of its messages
  */
-record Base(Path directory, Contents whole, List<Ledger.State> states, Set<String> owed, LoggedRecords log) {
+record Base(Path directory, Contents whole, List<RequestLedger.State> states, Set<String> owed, LoggedRecords log) {
     private static final long MEMORY = 64 << 20;
     private static final int TRIES = 100;
     private static final int MAX_PUBLISHED = 1500;
@@ -35,13 +35,13 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
     static List<Base> make(Path folder, int count, SplittableRandom random) throws Exception {
         List<Base> bases = new ArrayList<>();
         Path living = folder.resolve("living");
-        Ledger.State state = new Ledger.State(Set.of(), Map.of());
+        RequestLedger.State state = new RequestLedger.State(Set.of(), Map.of());
         Set<String> there = Set.of();
         for (int i = 0; i < count; i++) {
             boolean inOrder = i % 4 == 3;
             boolean shortOfMemory = i % 3 == 1;
             String[] settings = shortOfMemory ? new String[] {"vm_memory_high_watermark.absolute=2MiB"} : new String[0];
-            Ledger ledger;
+            RequestLedger ledger;
             Set<String> owed;
             List<String> faults;
             try (ServedBroker broker = ServedBroker.process(living, settings)) {
@@ -49,7 +49,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
                     Workload.declare(broker);
                     state = stateOf(Contents.of(broker));
                 }
-                ledger = new Ledger(state, there);
+                ledger = new RequestLedger(state, there);
                 Workload workload = new Workload(
                         broker,
                         ledger,
@@ -83,11 +83,11 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         return bases;
     }
 
-    private static Ledger.State stateOf(Contents contents) throws IOException {
-        return new Ledger.State(Workload.topology(contents.topology()), contents.rings());
+    private static RequestLedger.State stateOf(Contents contents) throws IOException {
+        return new RequestLedger.State(Workload.topology(contents.topology()), contents.rings());
     }
 
-    private static Base of(Path directory, Ledger ledger, Set<String> owed, boolean inOrder) throws Exception {
+    private static Base of(Path directory, RequestLedger ledger, Set<String> owed, boolean inOrder) throws Exception {
         Path copy = directory.resolveSibling(directory.getFileName() + "-whole");
         copy(directory, copy);
         Contents whole;
@@ -104,14 +104,14 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
         if (inOrder) {
             assertThat(whole.messages()).as("messages after a stop in order").isEqualTo(owed);
         }
-        Ledger.State found = stateOf(whole);
-        List<Ledger.State> possible = ledger.possible();
+        RequestLedger.State found = stateOf(whole);
+        List<RequestLedger.State> possible = ledger.possible();
         int index = possible.size() - 1;
         while (index >= 0 && !isSame(possible.get(index), found)) {
             index--;
         }
         assertThat(index).as("%s: %s is none of %s", what, found, possible).isNotNegative();
-        List<Ledger.State> states = new ArrayList<>(possible.subList(0, index));
+        List<RequestLedger.State> states = new ArrayList<>(possible.subList(0, index));
         states.add(found);
         LoggedRecords log = LoggedRecords.of(directory);
         Set<String> read = new TreeSet<>();
@@ -121,7 +121,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
     }
 
     /** Whether a state matches the expected one. Only the ring digests that a client had asked for are compared. */
-    static boolean isSame(Ledger.State expected, Ledger.State found) {
+    static boolean isSame(RequestLedger.State expected, RequestLedger.State found) {
         return expected.topology().equals(found.topology())
                 && expected.rings().entrySet().stream()
                         .allMatch(ring -> ring.getValue().equals(found.rings().get(ring.getKey())));
@@ -129,7 +129,7 @@ record Base(Path directory, Contents whole, List<Ledger.State> states, Set<Strin
 
     /** Whether the topology in these contents includes every change that the broker had confirmed to a client. */
     boolean allows(Contents contents) throws IOException {
-        Ledger.State found = stateOf(contents);
+        RequestLedger.State found = stateOf(contents);
         return states.stream().anyMatch(state -> isSame(state, found));
     }
 

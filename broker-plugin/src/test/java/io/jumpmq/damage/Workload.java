@@ -36,7 +36,7 @@ final class Workload implements AutoCloseable {
     private static final long CONFIRM_MILLIS = 10_000;
 
     private final ServedBroker broker;
-    private final Ledger ledger;
+    private final RequestLedger ledger;
     private final SplittableRandom random;
     private final String prefix;
     private final int backlog;
@@ -56,7 +56,7 @@ final class Workload implements AutoCloseable {
      * @param backlog the number of messages to leave in the queues
      * @param prefetch the number of unacknowledged deliveries of each queue
      */
-    Workload(ServedBroker broker, Ledger ledger, SplittableRandom random, String prefix, int backlog, int prefetch) {
+    Workload(ServedBroker broker, RequestLedger ledger, SplittableRandom random, String prefix, int backlog, int prefetch) {
         this.broker = broker;
         this.ledger = ledger;
         this.random = random;
@@ -92,7 +92,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** Converts a broker's exported definitions to the form of {@link Ledger.State}. */
+    /** Converts a broker's exported definitions to the form of {@link RequestLedger.State}. */
     static Set<String> topology(Set<String> exported) throws IOException {
         com.fasterxml.jackson.databind.ObjectMapper mapper = new com.fasterxml.jackson.databind.ObjectMapper();
         Set<String> topology = new TreeSet<>();
@@ -201,11 +201,11 @@ final class Workload implements AutoCloseable {
         known(name).confirmed = true;
     }
 
-    private Ledger.Known known(String name) {
-        Ledger.Known known = ledger.find(name);
+    private RequestLedger.Known known(String name) {
+        RequestLedger.Known known = ledger.find(name);
         if (known == null) {
             faults.add("never published, or gone before: " + name);
-            return new Ledger.Known();
+            return new RequestLedger.Known();
         }
         return known;
     }
@@ -397,15 +397,15 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    private Ledger.State changed(Set<String> more, Set<String> less) {
+    private RequestLedger.State changed(Set<String> more, Set<String> less) {
         Set<String> lines = new TreeSet<>(ledger.state().topology());
         lines.removeAll(less);
         lines.addAll(more);
         boolean rings = Stream.concat(more.stream(), less.stream()).anyMatch(line -> line.startsWith("bindings "));
-        return new Ledger.State(lines, rings ? Map.of() : ledger.state().rings());
+        return new RequestLedger.State(lines, rings ? Map.of() : ledger.state().rings());
     }
 
-    private Ledger.State without(Set<String> more, String beginning) {
+    private RequestLedger.State without(Set<String> more, String beginning) {
         Set<String> less = new TreeSet<>();
         ledger.state().topology().forEach(line -> {
             if (line.startsWith(beginning)) {
@@ -415,7 +415,7 @@ final class Workload implements AutoCloseable {
         return changed(more, less);
     }
 
-    private void ask(Ledger.State after, Work change) throws Exception {
+    private void ask(RequestLedger.State after, Work change) throws Exception {
         ledger.ask(after);
         change.run();
         ledger.answer();
@@ -424,7 +424,7 @@ final class Workload implements AutoCloseable {
     private void askForDigests() throws Exception {
         Map<String, String> digests = new TreeMap<>();
         broker.get("rings").json().forEach(ring -> digests.put(Contents.ringName(ring), Contents.ringDigest(ring)));
-        ledger.ask(new Ledger.State(ledger.state().topology(), digests));
+        ledger.ask(new RequestLedger.State(ledger.state().topology(), digests));
         ledger.answer();
     }
 

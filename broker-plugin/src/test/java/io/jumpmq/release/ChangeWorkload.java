@@ -19,8 +19,8 @@ public final class ChangeWorkload {
     private ChangeWorkload() {}
 
     public static void fill(List<Endpoint> nodes) throws Exception {
-        QueueClient.createVhost(nodes.get(0), VHOST);
-        QueueClient.forEachType(nodes, VHOST, client -> {
+        WorkloadChannel.createVhost(nodes.get(0), VHOST);
+        WorkloadChannel.forEachType(nodes, VHOST, client -> {
             changeQueues(client);
             pinWeights(client);
             makeRequests(client);
@@ -29,7 +29,7 @@ public final class ChangeWorkload {
 
     /** Returns what clients observe. This consumes the messages, and ends the postponements and back-offs. */
     public static ObjectNode observe(Endpoint node) throws Exception {
-        return QueueClient.observe(node, VHOST, (client, seen) -> {
+        return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             observeQueues(client, seen.putObject("queues"));
             observeRing(client, seen.putObject("ring"));
             observeRequests(client, seen.putObject("requests"));
@@ -40,12 +40,12 @@ public final class ChangeWorkload {
         return Map.of("key", key, "account", account);
     }
 
-    private static void change(QueueClient client, String queue, String arguments) throws Exception {
+    private static void change(WorkloadChannel client, String queue, String arguments) throws Exception {
         client.node().require("PATCH", client.path(queue), "{'arguments':{" + arguments + "}}");
     }
 
     /** One queue gets a length limit. The other, with a backlog, becomes elastic and then gets another key. */
-    private static void changeQueues(QueueClient client) throws Exception {
+    private static void changeQueues(WorkloadChannel client) throws Exception {
         client.declare("limited", Map.of("x-max-unacked", "5"));
         change(client, "limited", "'x-max-length':1,'x-overflow':'reject-publish'");
         client.declare("rekeyed", Map.of());
@@ -55,7 +55,7 @@ public final class ChangeWorkload {
         change(client, "rekeyed", "'x-hash-header':'account'");
     }
 
-    private static void observeQueues(QueueClient client, ObjectNode seen) throws Exception {
+    private static void observeQueues(WorkloadChannel client, ObjectNode seen) throws Exception {
         client.declare("limited", Map.of("x-max-unacked", "5")); // The earlier arguments are still accepted.
         client.declare("rekeyed", Map.of());
         for (String queue : List.of("limited", "rekeyed")) {
@@ -66,7 +66,7 @@ public final class ChangeWorkload {
         seen.put("the first of each new key", sorted(client.hold("rekeyed", 2)));
     }
 
-    private static void pinWeights(QueueClient client) throws Exception {
+    private static void pinWeights(WorkloadChannel client) throws Exception {
         String ring = client.name("ring");
         client.channel().exchangeDeclare(ring, "x-consistent-hash", true, false, Map.of("hash-seed", 7));
         for (String queue : RING_QUEUES) {
@@ -84,7 +84,7 @@ public final class ChangeWorkload {
         client.channel().queueBind(client.name("undone"), ring, "10");
     }
 
-    private static void observeRing(QueueClient client, ObjectNode seen) throws Exception {
+    private static void observeRing(WorkloadChannel client, ObjectNode seen) throws Exception {
         String ring = client.name("ring");
         for (String queue : RING_QUEUES) { // As the application does at each start.
             client.channel().queueBind(client.name(queue), ring, "10");
@@ -104,7 +104,7 @@ public final class ChangeWorkload {
         }
     }
 
-    private static void makeRequests(QueueClient client) throws Exception {
+    private static void makeRequests(WorkloadChannel client) throws Exception {
         Map<String, Object> retries =
                 Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 1, "x-delayed-retry-max", TEN_YEARS);
         client.declareElastic("postponed", retries);
@@ -119,12 +119,12 @@ public final class ChangeWorkload {
     }
 
     /** Takes a queue's first message, and makes a request for it. */
-    private static void request(QueueClient client, String queue, String verb) throws Exception {
+    private static void request(WorkloadChannel client, String queue, String verb) throws Exception {
         long tag = client.next(queue).getEnvelope().getDeliveryTag();
         client.publish("amq.delivery", verb, Map.of("tag", tag, "ms", TEN_YEARS), "");
     }
 
-    private static void observeRequests(QueueClient client, ObjectNode seen) throws Exception {
+    private static void observeRequests(WorkloadChannel client, ObjectNode seen) throws Exception {
         seen.put("while a key is postponed", client.take("postponed", 1).toString());
         client.node().require("POST", client.path("postponed") + "/keys/retry", "{'key':'a'}");
         seen.put("after the postponement", client.take("postponed", 2).toString());

@@ -17,8 +17,8 @@ public final class ClockWorkload {
     private ClockWorkload() {}
 
     static void fillBeforeStep(Endpoint node) throws Exception {
-        QueueClient.createUserAndVhost(node, VHOST);
-        QueueClient.forEachType(List.of(node), VHOST, client -> {
+        WorkloadChannel.createUserAndVhost(node, VHOST);
+        WorkloadChannel.forEachType(List.of(node), VHOST, client -> {
             client.declare("expiring", Map.of("x-message-ttl", TEN_YEARS));
             client.publish("", client.name("expiring"), Map.of(), "before the step");
             client.declareElastic(
@@ -31,7 +31,7 @@ public final class ClockWorkload {
     }
 
     static void fillAfterStep(Endpoint node) throws Exception {
-        QueueClient.forEachType(List.of(node), VHOST, client -> {
+        WorkloadChannel.forEachType(List.of(node), VHOST, client -> {
             client.publish("", client.name("expiring"), Map.of(), "after the step");
             client.publish("", client.name("postponed"), Map.of("key", "b"), "b/1");
         });
@@ -39,7 +39,7 @@ public final class ClockWorkload {
 
     /** Returns what clients observe. This consumes the messages, and ends the postponement. */
     public static ObjectNode observe(Endpoint node) throws Exception {
-        return QueueClient.observe(node, VHOST, (client, seen) -> {
+        return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             seen.put("not expired", client.take("expiring", 1).toString());
             seen.put("while a key is postponed", client.take("postponed", 1).toString());
             client.node().require("POST", client.path("postponed") + "/keys/retry", "{'key':'a'}");

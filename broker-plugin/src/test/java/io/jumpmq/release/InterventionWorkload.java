@@ -23,8 +23,8 @@ public final class InterventionWorkload {
     private InterventionWorkload() {}
 
     public static void fill(List<Endpoint> nodes) throws Exception {
-        QueueClient.createVhost(nodes.get(0), VHOST);
-        QueueClient.forEachType(nodes, VHOST, client -> {
+        WorkloadChannel.createVhost(nodes.get(0), VHOST);
+        WorkloadChannel.forEachType(nodes, VHOST, client -> {
             skipRunningDelivery(client);
             retireIntoLimitedQueue(client);
             importIgnoredSeed(client);
@@ -34,7 +34,7 @@ public final class InterventionWorkload {
 
     /** Returns what clients observe. This consumes the messages. */
     public static ObjectNode observe(Endpoint node) throws Exception {
-        return QueueClient.observe(node, VHOST, (client, seen) -> {
+        return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             seen.put("after the skip", client.take("skipped", 1).toString());
 
             client.publish("", client.name("limited"), Map.of(), "new");
@@ -59,11 +59,11 @@ public final class InterventionWorkload {
         });
     }
 
-    private static String ringPath(QueueClient client, String ring) {
+    private static String ringPath(WorkloadChannel client, String ring) {
         return "rings/" + VHOST + "/" + client.name(ring);
     }
 
-    private static void skipRunningDelivery(QueueClient client) throws Exception {
+    private static void skipRunningDelivery(WorkloadChannel client) throws Exception {
         client.declareElastic("skipped", Map.of());
         client.publish("", client.name("skipped"), KEY, "a/1", "a/2");
         client.hold("skipped", 1);
@@ -71,7 +71,7 @@ public final class InterventionWorkload {
     }
 
     /** Moves three messages into a queue whose limit is three, and then publishes two more to it. */
-    private static void retireIntoLimitedQueue(QueueClient client) throws Exception {
+    private static void retireIntoLimitedQueue(WorkloadChannel client) throws Exception {
         client.channel().exchangeDeclare(client.name("ring"), "x-consistent-hash", true);
         client.declare("retired", Map.of());
         client.channel().queueBind(client.name("retired"), client.name("ring"), "1");
@@ -85,7 +85,7 @@ public final class InterventionWorkload {
     }
 
     /** Imports a ring as release 0.4.0 exported it: the exchange has a {@code hash-seed}, and its placement has none. */
-    private static void importIgnoredSeed(QueueClient client) throws Exception {
+    private static void importIgnoredSeed(WorkloadChannel client) throws Exception {
         String ring = client.name("unseeded");
         client.channel().exchangeDeclare(ring, "x-consistent-hash", true);
         client.declare("bound", Map.of());
@@ -100,7 +100,7 @@ public final class InterventionWorkload {
         client.node().require("POST", "definitions/" + VHOST, export.toString());
     }
 
-    private static void failAllKeys(QueueClient client) throws Exception {
+    private static void failAllKeys(WorkloadChannel client) throws Exception {
         long delay = Duration.ofDays(1).toMillis();
         client.declareElastic(
                 "outage",

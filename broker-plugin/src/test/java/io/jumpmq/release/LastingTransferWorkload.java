@@ -22,8 +22,8 @@ public final class LastingTransferWorkload {
     private LastingTransferWorkload() {}
 
     public static void fill(List<Endpoint> nodes) throws Exception {
-        QueueClient.createVhost(nodes.get(0), VHOST);
-        QueueClient.forEachType(nodes, VHOST, client -> {
+        WorkloadChannel.createVhost(nodes.get(0), VHOST);
+        WorkloadChannel.forEachType(nodes, VHOST, client -> {
             finishRetirement(client);
             startShovels(client);
         });
@@ -31,7 +31,7 @@ public final class LastingTransferWorkload {
 
     /** Returns what clients observe. This gives the shovels a destination, and consumes their messages. */
     public static ObjectNode observe(Endpoint node) throws Exception {
-        return QueueClient.observe(node, VHOST, (client, seen) -> {
+        return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             seen.set("stranded", ((ObjectNode) awaitStranded(client)).retain("queue", "messages"));
 
             client.channel().queueBind(client.name("collected"), client.name("out"), "kept");
@@ -46,7 +46,7 @@ public final class LastingTransferWorkload {
         });
     }
 
-    private static void finishRetirement(QueueClient client) throws Exception {
+    private static void finishRetirement(WorkloadChannel client) throws Exception {
         client.channel().exchangeDeclare(client.name("ring"), "x-consistent-hash", true);
         for (String queue : List.of("retired", "remaining")) {
             client.declare(queue, Map.of());
@@ -59,19 +59,19 @@ public final class LastingTransferWorkload {
         awaitStranded(client);
     }
 
-    private static JsonNode awaitStranded(QueueClient client) throws Exception {
+    private static JsonNode awaitStranded(WorkloadChannel client) throws Exception {
         await(
                 "the ring reports the late message",
                 () -> !client.node().get(ringPath(client)).path("stranded").isEmpty());
         return client.node().get(ringPath(client)).path("stranded").required(0);
     }
 
-    private static String ringPath(QueueClient client) {
+    private static String ringPath(WorkloadChannel client) {
         return "rings/" + VHOST + "/" + client.name("ring");
     }
 
     /** Starts shovels to an exchange without bindings, so that the first one keeps its backlog in its buffer queue. */
-    private static void startShovels(QueueClient client) throws Exception {
+    private static void startShovels(WorkloadChannel client) throws Exception {
         client.channel().exchangeDeclare(client.name("in"), "direct", true);
         client.channel().exchangeDeclare(client.name("out"), "direct", true);
         client.channel().exchangeDeclare(client.name("feed"), "fanout", true);
@@ -87,7 +87,7 @@ public final class LastingTransferWorkload {
         setShovel(client, "discarding", "'src-queue':'" + client.name("source") + "','dest-mandatory':false");
     }
 
-    private static void setShovel(QueueClient client, String name, String keys) throws Exception {
+    private static void setShovel(WorkloadChannel client, String name, String keys) throws Exception {
         String definition = """
                 {'value':{'src-uri':'amqp:///%1$s','dest-uri':'amqp:///%1$s','dest-exchange':'%2$s',
                  'reconnect-delay':1,%3$s}}""".formatted(VHOST, client.name("out"), keys);
@@ -95,7 +95,7 @@ public final class LastingTransferWorkload {
     }
 
     /** Waits for {@code count} different messages. A shovel that was interrupted may repeat some. */
-    private static String firstArrivals(QueueClient client, String queue, int count) throws Exception {
+    private static String firstArrivals(WorkloadChannel client, String queue, int count) throws Exception {
         Set<String> arrived = new LinkedHashSet<>();
         while (arrived.size() < count) {
             arrived.addAll(client.take(queue, 1));

@@ -39,13 +39,13 @@ public final class PauseWorkload {
             this.subject = subject;
         }
 
-        void start(QueueClient client) throws Exception {
+        void start(WorkloadChannel client) throws Exception {
             String fields = (subject.isEmpty() ? "" : subject + ",") + "'duration_milliseconds':" + YEAR.toMillis();
             client.node().require(method, client.path(queue) + route + "/pause", "{" + fields + "}");
         }
 
         /** Ignores the status, because the pause may just have ended by itself. */
-        void end(QueueClient client) throws Exception {
+        void end(WorkloadChannel client) throws Exception {
             client.node().send(method, client.path(queue) + route + "/resume", "{" + subject + "}");
         }
     }
@@ -53,12 +53,12 @@ public final class PauseWorkload {
     private PauseWorkload() {}
 
     public static void fill(List<Endpoint> nodes) throws Exception {
-        QueueClient.createVhost(nodes.get(0), VHOST);
+        WorkloadChannel.createVhost(nodes.get(0), VHOST);
         nodes.get(0).require("PUT", "policies/" + VHOST + "/rate", """
                 {'pattern':'^policy-rate','apply-to':'queues','definition':{'delivery-rate':'1/h','max-length':9}}""");
         nodes.get(0).require("PUT", "operator-policies/" + VHOST + "/unacked", """
                 {'pattern':'^policy-unacked','apply-to':'queues','definition':{'max-unacked':2}}""");
-        QueueClient.forEachType(nodes, VHOST, client -> {
+        WorkloadChannel.forEachType(nodes, VHOST, client -> {
             fillQueue(client, "rate", Map.of("x-delivery-rate", "1/h"));
             fillQueue(client, "unacked", Map.of("x-max-unacked", 2));
             for (String queue : List.of("policy-rate", "policy-unacked", "paused", "resumed")) {
@@ -73,7 +73,7 @@ public final class PauseWorkload {
 
     /** Returns what clients observe. This consumes the messages, and ends the pauses. */
     public static ObjectNode observe(Endpoint node) throws Exception {
-        return QueueClient.observe(node, VHOST, (client, seen) -> {
+        return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             for (String source : List.of("", "policy-")) {
                 seen.put(source + "rate", client.take(source + "rate", 1).toString());
                 seen.put(source + "unacked", client.hold(source + "unacked", 2).toString());
@@ -86,13 +86,13 @@ public final class PauseWorkload {
         });
     }
 
-    private static void fillQueue(QueueClient client, String queue, Map<String, Object> arguments) throws Exception {
+    private static void fillQueue(WorkloadChannel client, String queue, Map<String, Object> arguments) throws Exception {
         client.declare(queue, arguments);
         client.publish("", client.name(queue), HEADERS, "1", "2", "3");
     }
 
     /** Starts the pauses, and leaves the time of their end in a message. */
-    private static void startTimedPauses(QueueClient client) throws Exception {
+    private static void startTimedPauses(WorkloadChannel client) throws Exception {
         client.declare("end", Map.of());
         client.publish("", client.name("end"), HEADERS, Instant.now().plus(YEAR).toString());
         for (TimedPause pause : TimedPause.values()) {
@@ -103,7 +103,7 @@ public final class PauseWorkload {
     }
 
     /** Resumes the pauses, unless they must have ended by themselves. */
-    private static void endTimedPauses(QueueClient client, ObjectNode seen) throws Exception {
+    private static void endTimedPauses(WorkloadChannel client, ObjectNode seen) throws Exception {
         Instant end = Instant.parse(client.take("end", 1).get(0));
         Instant now = Instant.now();
         for (TimedPause pause : TimedPause.values()) {

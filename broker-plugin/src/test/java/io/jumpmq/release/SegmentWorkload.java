@@ -33,8 +33,8 @@ public enum SegmentWorkload {
     }
 
     void fill(Endpoint node) throws Exception {
-        QueueClient.createUserAndVhost(node, VHOST);
-        QueueClient.run(node, VHOST, "classic", client -> {
+        WorkloadChannel.createUserAndVhost(node, VHOST);
+        WorkloadChannel.run(node, VHOST, "classic", client -> {
             client.declare(QUEUE, Map.of());
             for (int number = 0; number < published; number++) {
                 if (number >= BACKLOG) { // The next confirm shows that this deletion is stored.
@@ -47,7 +47,7 @@ public enum SegmentWorkload {
 
     /** Publishes the message that follows the recorded ones. */
     public void publishNext(Endpoint node) throws Exception {
-        QueueClient.run(
+        WorkloadChannel.run(
                 node,
                 VHOST,
                 "classic",
@@ -62,7 +62,7 @@ public enum SegmentWorkload {
     /** Empties the queue, and returns its messages' numbers. It fails if a body is not whole. */
     public static List<Integer> takeNumbers(Endpoint node) throws Exception {
         List<Integer> numbers = new ArrayList<>();
-        QueueClient.run(node, VHOST, "classic", client -> {
+        WorkloadChannel.run(node, VHOST, "classic", client -> {
             for (String body : client.take(QUEUE, 1)) {
                 if (!body.endsWith(PADDING)) {
                     throw new AssertionError("the body after the messages " + numbers + " has changed");

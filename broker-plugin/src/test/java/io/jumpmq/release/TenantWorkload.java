@@ -22,8 +22,8 @@ public final class TenantWorkload {
     private TenantWorkload() {}
 
     public static void fill(List<Endpoint> nodes) throws Exception {
-        QueueClient.createVhost(nodes.get(0), VHOST);
-        QueueClient.forEachType(nodes, VHOST, client -> {
+        WorkloadChannel.createVhost(nodes.get(0), VHOST);
+        WorkloadChannel.forEachType(nodes, VHOST, client -> {
             fillByHeader(client);
             fillByWord(client);
         });
@@ -31,13 +31,13 @@ public final class TenantWorkload {
 
     /** Returns what clients observe. This consumes the messages, and resumes the paused tenant. */
     public static ObjectNode observe(Endpoint node) throws Exception {
-        return QueueClient.observe(node, VHOST, (client, seen) -> {
+        return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             observeByHeader(client, seen.putObject("by header"));
             observeByWord(client, seen.putObject("by word"));
         });
     }
 
-    private static void fillByHeader(QueueClient client) throws Exception {
+    private static void fillByHeader(WorkloadChannel client) throws Exception {
         client.declareElastic("header", Map.of("x-tenant-header", "account", "x-tenant-max-length", 100));
         String tenants = client.path("header") + "/tenants";
         client.node().require("PUT", tenants + "/overrides", """
@@ -49,7 +49,7 @@ public final class TenantWorkload {
         }
     }
 
-    private static void observeByHeader(QueueClient client, ObjectNode seen) throws Exception {
+    private static void observeByHeader(WorkloadChannel client, ObjectNode seen) throws Exception {
         ObjectNode listed = seen.putObject("listed");
         for (JsonNode row : rows(client, "header", TENANTS.size())) {
             String tenant = row.path("tenant").asText();
@@ -66,21 +66,21 @@ public final class TenantWorkload {
         return tenant.isEmpty() ? Map.of("key", "k") : Map.of("key", "k", "account", tenant);
     }
 
-    private static void fillByWord(QueueClient client) throws Exception {
+    private static void fillByWord(WorkloadChannel client) throws Exception {
         client.declareElastic("word", Map.of("x-tenant-word", 2, "x-tenant-rate", "1/h", "x-tenant-max-unacked", 5));
         for (int i = 0; i < MANY_TENANTS; i++) {
             client.publish("", client.name("word"), Map.of("key", "jobs.t" + i + ".k"), i + "/1", i + "/2");
         }
     }
 
-    private static void observeByWord(QueueClient client, ObjectNode seen) throws Exception {
+    private static void observeByWord(WorkloadChannel client, ObjectNode seen) throws Exception {
         ObjectNode backlogs = seen.putObject("backlogs");
         rows(client, "word", MANY_TENANTS)
                 .forEach(row -> backlogs.set(row.path("tenant").asText(), row.path("messages_ready")));
         seen.put("delivered", byTenant(client.take("word", MANY_TENANTS)));
     }
 
-    private static JsonNode rows(QueueClient client, String queue, int count) throws Exception {
+    private static JsonNode rows(WorkloadChannel client, String queue, int count) throws Exception {
         String path = client.path(queue) + "/tenants?count=" + count;
         await(
                 "the tenants of " + client.name(queue) + " are listed",

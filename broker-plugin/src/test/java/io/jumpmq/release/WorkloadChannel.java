@@ -17,13 +17,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** A workload's channel to its virtual host, for queues of one type. The queues' names end with that type. */
-record QueueClient(Endpoint node, String vhost, Channel channel, String type) {
+record WorkloadChannel(Endpoint node, String vhost, Channel channel, String type) {
     interface Step {
-        void run(QueueClient client) throws Exception;
+        void run(WorkloadChannel client) throws Exception;
     }
 
     interface Observation {
-        void run(QueueClient client, ObjectNode seen) throws Exception;
+        void run(WorkloadChannel client, ObjectNode seen) throws Exception;
     }
 
     /** Creates a virtual host that the users of the {@link Workload} may use. */
@@ -52,7 +52,7 @@ record QueueClient(Endpoint node, String vhost, Channel channel, String type) {
         try (Connection connection = node.connect(vhost)) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
-            step.run(new QueueClient(node, vhost, channel, type));
+            step.run(new WorkloadChannel(node, vhost, channel, type));
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** What the clients of one broker process have requested, and which of that was answered. */
-final class Ledger {
+final class RequestLedger {
     /** What is known of a message. */
     static final class Known {
         volatile boolean confirmed;
@@ -43,7 +43,7 @@ final class Ledger {
     private int answered;
 
     /** Starts from the contents that a broker was found to have. */
-    Ledger(State state, Collection<String> there) {
+    RequestLedger(State state, Collection<String> there) {
         states.add(state);
         for (String name : there) {
             publish(name).confirmed = true;

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Publishes to a ring through one node, and records which messages the broker has confirmed. */
-final class Ledger {
+final class RecordingPublisher {
     private static final long PAUSE_NANOS = 5_000_000;
 
     private final String name;
@@ -33,7 +33,7 @@ final class Ledger {
     private volatile boolean stopped;
 
     /** Starts publishing. */
-    Ledger(NodeProcess node, String exchange) throws Exception {
+    RecordingPublisher(NodeProcess node, String exchange) throws Exception {
         name = node.name;
         connection = node.connect();
         channel = connection.createChannel();
@@ -90,10 +90,10 @@ final class Ledger {
      * Consumes from the queues until every confirmed message has arrived. Fails if one is missing, or if a message
      * arrives that was neither confirmed nor nacked.
      */
-    static void check(Collection<Ledger> ledgers, NodeProcess node, List<String> queues) throws Exception {
+    static void check(Collection<RecordingPublisher> ledgers, NodeProcess node, List<String> queues) throws Exception {
         Set<String> promised = new HashSet<>();
         Set<String> refused = new HashSet<>();
-        for (Ledger ledger : ledgers) {
+        for (RecordingPublisher ledger : ledgers) {
             promised.addAll(ledger.confirmed);
             refused.addAll(ledger.refused);
         }
