@@ -11,7 +11,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.TornTail;
 import io.jumpmq.store.repair.StoreInspection;
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import io.jumpmq.testing.ExpectedLog;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
@@ -121,7 +121,7 @@ class ClusterDisksIT {
         small.stop();
         Path disk = Path.of(System.getProperty("cluster.disk"));
         copy(small.directory(), disk.resolve("data"));
-        Directories.delete(small.directory());
+        DirectoryTrees.delete(small.directory());
         Files.createSymbolicLink(small.directory(), disk.resolve("data"));
         small.start().awaitReady();
         nodes.get(0).awaitVotes(3);
@@ -181,19 +181,19 @@ class ClusterDisksIT {
                 damaged.start();
                 assertThat(damaged.awaitEnd()).as(damaged.log()).isEqualTo(2);
                 assertThat(damaged.log()).contains("consensus/" + file.getFileName(), "jumpmq store repair");
-                Directories.delete(damaged.directory());
+                DirectoryTrees.delete(damaged.directory());
                 copy(whole, damaged.directory());
             }
         }
         keepsItsMessagesWhenItIsRepaired(damaged);
-        Directories.delete(damaged.directory());
+        DirectoryTrees.delete(damaged.directory());
         copy(whole, damaged.directory());
         damaged.start().awaitReady();
         NodeProcess.await("it is back", () -> queues(damaged).contains("before"));
 
         String old = nodeId(damaged.name);
         damaged.kill();
-        Directories.delete(damaged.directory());
+        DirectoryTrees.delete(damaged.directory());
         NodeProcess.await(
                 "it is known to be down, and forgotten",
                 () -> nodes.get(0).status("DELETE", "cluster/nodes/" + damaged.name, null) < 300);
@@ -238,7 +238,7 @@ class ClusterDisksIT {
 
     private static void setBack(NodeProcess node, Path copy) throws Exception {
         node.stop();
-        Directories.delete(node.directory());
+        DirectoryTrees.delete(node.directory());
         copy(copy, node.directory());
     }
 

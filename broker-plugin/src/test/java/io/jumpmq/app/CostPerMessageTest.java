@@ -7,7 +7,7 @@ import com.sun.management.ThreadMXBean;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.amqp.Opening;
+import io.jumpmq.amqp.OpeningFrames;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.metrics.SocketCounters;
 import io.jumpmq.value.FieldTable;
@@ -72,7 +72,7 @@ class CostPerMessageTest {
         socket.setTcpNoDelay(true);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), 1 << 17));
         ByteBuf out = Unpooled.buffer();
-        Opening.write(out, 2047, 0);
+        OpeningFrames.write(out, 2047, 0);
         FrameWriter.method(out, 1, new Method.QueueDeclare("q", false, true, false, false, false, FieldTable.EMPTY));
         socket.getOutputStream().write(ByteBufUtil.getBytes(out));
     }

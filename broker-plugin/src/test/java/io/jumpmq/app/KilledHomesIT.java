@@ -36,7 +36,7 @@ class KilledHomesIT {
 
     private final SplittableRandom random = new SplittableRandom(SEED);
     private ThreeNodes cluster;
-    private ClusterLoad load;
+    private ClusterTraffic load;
 
     /** Null if pika is not installed. */
     private @Nullable PikaLoad pika;
@@ -54,7 +54,7 @@ class KilledHomesIT {
             }
             queues.add("q" + i);
         }
-        load = new ClusterLoad(cluster.all(), "orders", queues);
+        load = new ClusterTraffic(cluster.all(), "orders", queues);
         if (Installed.has("pika (python3-pika)", Installed.python(), "-c", "import pika")) {
             pika = new PikaLoad(cluster.all(), "classic");
         }

@@ -20,17 +20,17 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.ClockWorkload;
-import io.jumpmq.release.Contents;
-import io.jumpmq.release.Endpoint;
+import io.jumpmq.release.WorkloadContents;
+import io.jumpmq.release.NodeEndpoint;
 import io.jumpmq.release.InterventionWorkload;
-import io.jumpmq.release.KeyedWorkload;
+import io.jumpmq.release.KeyFeaturesWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
 import io.jumpmq.release.PauseWorkload;
 import io.jumpmq.release.RecordedLog;
 import io.jumpmq.release.SegmentWorkload;
 import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
-import io.jumpmq.release.Workload;
+import io.jumpmq.release.ReleaseWorkload;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.testing.Timeouts;
@@ -76,8 +76,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the ring while an exclusive queue also had two buckets, and ten more are in a quorum queue.
  *
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
- * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.Workload}, since 0.2.0 also a {@link
- * KeyedWorkload}, since 0.3.0 a {@link TransferWorkload}, since 0.4.0 a {@link TenantWorkload}, a {@link PauseWorkload}
+ * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.ReleaseWorkload}, since 0.2.0 also a {@link
+ * KeyFeaturesWorkload}, since 0.3.0 a {@link TransferWorkload}, since 0.4.0 a {@link TenantWorkload}, a {@link PauseWorkload}
  * and a {@link LastingTransferWorkload}, since 0.5.0 a {@link ChangeWorkload}, and since 0.6.0 an {@link
  * InterventionWorkload}; the JSON file beside each holds what that release read back.
  *
@@ -265,11 +265,11 @@ class OldStoreTest {
     private static void assertLogContinues(SegmentWorkload workload, Path directory) throws Exception {
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
-            workload.publishNext(Endpoint.of(broker));
+            workload.publishNext(NodeEndpoint.of(broker));
         }
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
-            assertThat(SegmentWorkload.takeNumbers(Endpoint.of(broker))).isEqualTo(workload.expectedNumbers());
+            assertThat(SegmentWorkload.takeNumbers(NodeEndpoint.of(broker))).isEqualTo(workload.expectedNumbers());
         }
     }
 
@@ -282,7 +282,7 @@ class OldStoreTest {
         start(directory).close();
         try (JumpMq broker = start(directory)) {
             JsonNode expected = new ObjectMapper().readTree(OBSERVATIONS.toFile());
-            assertContains(ClockWorkload.observe(Endpoint.of(broker)), expected.required("clock"), "clock");
+            assertContains(ClockWorkload.observe(NodeEndpoint.of(broker)), expected.required("clock"), "clock");
         }
     }
 
@@ -291,8 +291,8 @@ class OldStoreTest {
     @Tag("slow")
     void thisBuildKeepsTenantsPausesTransfersAndChangesAcrossARestart(@TempDir Path directory) throws Exception {
         try (JumpMq broker = start(directory)) {
-            List<Endpoint> nodes = List.of(Endpoint.of(broker));
-            Workload.fill(nodes).close();
+            List<NodeEndpoint> nodes = List.of(NodeEndpoint.of(broker));
+            ReleaseWorkload.fill(nodes).close();
             TenantWorkload.fill(nodes);
             PauseWorkload.fill(nodes);
             LastingTransferWorkload.fill(nodes);
@@ -302,9 +302,9 @@ class OldStoreTest {
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
             JsonNode expected = new ObjectMapper().readTree(OBSERVATIONS.toFile());
-            assertHoldsTenantsAndPauses(Endpoint.of(broker), expected);
-            assertHoldsChanges(Endpoint.of(broker), expected);
-            assertHoldsInterventions(Endpoint.of(broker), expected);
+            assertHoldsTenantsAndPauses(NodeEndpoint.of(broker), expected);
+            assertHoldsChanges(NodeEndpoint.of(broker), expected);
+            assertHoldsInterventions(NodeEndpoint.of(broker), expected);
         }
     }
 
@@ -422,7 +422,7 @@ class OldStoreTest {
                 channel.confirmSelect();
                 AtomicInteger count = new AtomicInteger(3_000);
                 await().until(() -> {
-                    JsonNode queue = Endpoint.of(nodes.get(1)).get("queues/%2F/orders");
+                    JsonNode queue = NodeEndpoint.of(nodes.get(1)).get("queues/%2F/orders");
                     channel.basicPublish("", "orders", null, count.toString().getBytes(UTF_8));
                     if (!channel.waitForConfirms()) {
                         return false; // Two nodes that are both ready may not be linked yet.
@@ -470,7 +470,7 @@ class OldStoreTest {
     }
 
     private static void awaitAllQueues(JumpMq node) {
-        await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
+        await().untilAsserted(() -> assertThat(NodeEndpoint.of(node).get("queues"))
                 .isNotEmpty()
                 .allMatch(queue -> queue.path("state").asText().matches("running|paused")));
     }
@@ -492,37 +492,37 @@ class OldStoreTest {
         }
         removeShovelBuffers(expected.path("catalog"));
         if (expected.path("messages").has("reminders")) {
-            awaitDueMessages(Endpoint.of(nodes.get(0)));
+            awaitDueMessages(NodeEndpoint.of(nodes.get(0)));
         }
         for (JumpMq node : nodes) {
-            JsonNode catalog = Contents.catalog(Endpoint.of(node), nodes.size() > 1);
+            JsonNode catalog = WorkloadContents.catalog(NodeEndpoint.of(node), nodes.size() > 1);
             if (!hasTenants(expected)) {
                 removeDeferredBindings(catalog);
             }
             assertContains(catalog, expected.path("catalog"), "catalog");
         }
         if (takeMessages) {
-            JsonNode messages = Contents.takeMessages(Endpoint.of(nodes.get(0)));
+            JsonNode messages = WorkloadContents.takeMessages(NodeEndpoint.of(nodes.get(0)));
             boolean isReplicated = nodes.size() > 1;
             assertContains(
                     comparable(messages, isReplicated),
                     comparable(expected.path("messages"), isReplicated),
                     "messages");
             if (expected.has("keyed")) {
-                assertContains(KeyedWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("keyed"), "keyed");
+                assertContains(KeyFeaturesWorkload.observe(NodeEndpoint.of(nodes.get(0))), expected.path("keyed"), "keyed");
             }
             if (expected.has("transfers")) {
                 assertContains(
-                        TransferWorkload.observe(Endpoint.of(nodes.get(0))), expected.path("transfers"), "transfers");
+                        TransferWorkload.observe(NodeEndpoint.of(nodes.get(0))), expected.path("transfers"), "transfers");
             }
             if (hasTenants(expected)) {
-                assertHoldsTenantsAndPauses(Endpoint.of(nodes.get(0)), expected);
+                assertHoldsTenantsAndPauses(NodeEndpoint.of(nodes.get(0)), expected);
             }
             if (expected.has("changes")) {
-                assertHoldsChanges(Endpoint.of(nodes.get(0)), expected);
+                assertHoldsChanges(NodeEndpoint.of(nodes.get(0)), expected);
             }
             if (expected.has("interventions")) {
-                assertHoldsInterventions(Endpoint.of(nodes.get(0)), expected);
+                assertHoldsInterventions(NodeEndpoint.of(nodes.get(0)), expected);
             }
         }
     }
@@ -532,17 +532,17 @@ class OldStoreTest {
         return expected.has("tenants");
     }
 
-    private static void assertHoldsTenantsAndPauses(Endpoint node, JsonNode expected) throws Exception {
+    private static void assertHoldsTenantsAndPauses(NodeEndpoint node, JsonNode expected) throws Exception {
         assertContains(TenantWorkload.observe(node), expected.required("tenants"), "tenants");
         assertContains(PauseWorkload.observe(node), expected.required("pauses"), "pauses");
         assertContains(LastingTransferWorkload.observe(node), expected.required("lasting"), "lasting");
     }
 
-    private static void assertHoldsChanges(Endpoint node, JsonNode expected) throws Exception {
+    private static void assertHoldsChanges(NodeEndpoint node, JsonNode expected) throws Exception {
         assertContains(ChangeWorkload.observe(node), expected.required("changes"), "changes");
     }
 
-    private static void assertHoldsInterventions(Endpoint node, JsonNode expected) throws Exception {
+    private static void assertHoldsInterventions(NodeEndpoint node, JsonNode expected) throws Exception {
         assertContains(InterventionWorkload.observe(node), expected.required("interventions"), "interventions");
     }
 
@@ -570,7 +570,7 @@ class OldStoreTest {
     }
 
     /** Waits for the delayed messages to be routed. All but one have become due since the recording. */
-    private static void awaitDueMessages(Endpoint node) {
+    private static void awaitDueMessages(NodeEndpoint node) {
         await().untilAsserted(() -> assertThat(node.get("exchanges/shop/delayed")
                         .path("messages_delayed")
                         .asInt())

@@ -9,7 +9,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.amqp.Opening;
+import io.jumpmq.amqp.OpeningFrames;
 import io.jumpmq.testing.ProcessLogs;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
@@ -330,7 +330,7 @@ class OverloadIT {
     /** Starts clients that open a connection and channel 1, send the script's bytes, and never read. */
     private void attack(int clients, Consumer<ByteBuf> script) {
         ByteBuf out = Unpooled.buffer();
-        Opening.write(out, 2047, 0);
+        OpeningFrames.write(out, 2047, 0);
         script.accept(out);
         byte[] bytes = ByteBufUtil.getBytes(out);
         for (int i = 0; i < clients; i++) {

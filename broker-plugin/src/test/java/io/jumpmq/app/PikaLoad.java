@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Like {@link ClusterLoad}, but with pika clients and a separate ring. It runs {@code cluster_ledger.py}, which exits
+ * Like {@link ClusterTraffic}, but with pika clients and a separate ring. It runs {@code cluster_ledger.py}, which exits
  * by itself when it waits too long.
  */
 final class PikaLoad implements AutoCloseable {

@@ -53,7 +53,7 @@ class ReplicatedQueuesIT {
 
     private final SplittableRandom random = new SplittableRandom(SEED);
     private ThreeNodes cluster;
-    private ClusterLoad load;
+    private ClusterTraffic load;
 
     /** Null if pika is not installed. */
     private PikaLoad pika;
@@ -69,7 +69,7 @@ class ReplicatedQueuesIT {
                 channel.queueBind(QUEUES.get(i), "orders", "10");
             }
         }
-        load = new ClusterLoad(cluster.all(), "orders", QUEUES, true);
+        load = new ClusterTraffic(cluster.all(), "orders", QUEUES, true);
         if (Installed.has("pika (python3-pika)", Installed.python(), "-c", "import pika")) {
             pika = new PikaLoad(cluster.all(), "quorum");
         }

@@ -59,8 +59,8 @@ class RollingUpgradeIT {
         NodeProcess router = new NodeProcess("router", folder).use(release);
         processes.add(router);
         router.startAsRouter(nodes.get(0)).awaitReady();
-        List<ClusterLoad> loads = List.of(
-                new ClusterLoad(processes, "quorum", quorum, true), new ClusterLoad(processes, "classic", classic));
+        List<ClusterTraffic> loads = List.of(
+                new ClusterTraffic(processes, "quorum", quorum, true), new ClusterTraffic(processes, "classic", classic));
 
         for (NodeProcess node : nodes) {
             awaitService(node, loads);
@@ -79,7 +79,7 @@ class RollingUpgradeIT {
 
         NodeProcess.await(
                 "the upgrade is complete", () -> nodes.get(0).status("PUT", "queues/%2F/elastic", ELASTIC) / 100 == 2);
-        for (ClusterLoad load : loads) {
+        for (ClusterTraffic load : loads) {
             load.check();
         }
     }
@@ -127,8 +127,8 @@ class RollingUpgradeIT {
      * Waits until all clients make progress and no node is quorum-critical. Then it changes a ring's weights through
      * one node, and waits until all nodes and the router have the same ring.
      */
-    private void awaitService(NodeProcess through, List<ClusterLoad> loads) {
-        loads.forEach(ClusterLoad::awaitProgress);
+    private void awaitService(NodeProcess through, List<ClusterTraffic> loads) {
+        loads.forEach(ClusterTraffic::awaitProgress);
         for (NodeProcess node : processes.subList(0, 3)) {
             NodeProcess.await(
                     node.name + " may stop",

@@ -2,7 +2,7 @@ package io.jumpmq.app;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -82,7 +82,7 @@ public final class ServerJar {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
-        Directories.delete(folder);
+        DirectoryTrees.delete(folder);
     }
 
     /** Makes the first server load the classes of a busy cluster member, and stops it. */
@@ -95,7 +95,7 @@ public final class ServerJar {
             for (int i = 0; i < queues.size(); i++) {
                 declare(nodes.get(i / 2), queues.get(i));
             }
-            ClusterLoad load = new ClusterLoad(nodes, "ring", queues, true);
+            ClusterTraffic load = new ClusterTraffic(nodes, "ring", queues, true);
             load.awaitProgress();
             first.get("queues");
             load.check();

@@ -14,7 +14,7 @@ import com.rabbitmq.client.RecoveryListener;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.Api;
 import io.jumpmq.simulation.Story;
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -124,7 +124,7 @@ final class StableRingStory extends Story {
                 }
             }
         }
-        Directories.delete(folder); // Each seed leaves hundreds of megabytes, so a long run would fill the disk.
+        DirectoryTrees.delete(folder); // Each seed leaves hundreds of megabytes, so a long run would fill the disk.
     }
 
     private void setUp() throws IOException {

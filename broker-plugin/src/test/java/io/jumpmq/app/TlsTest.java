@@ -13,7 +13,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.qpid.protonj2.client.Client;
 import com.rabbitmq.qpid.protonj2.client.ConnectionOptions;
 import com.rabbitmq.qpid.protonj2.client.Message;
-import io.jumpmq.amqp.Opening;
+import io.jumpmq.amqp.OpeningFrames;
 import io.jumpmq.testing.Timeouts;
 import io.jumpmq.transport.Tls;
 import io.netty.buffer.ByteBuf;
@@ -193,7 +193,7 @@ class TlsTest {
                 Socket secure =
                         server.trust().getSocketFactory().createSocket(plain, "localhost", broker.port(), false)) {
             ByteBuf opening = Unpooled.buffer();
-            Opening.write(opening, 1, 0);
+            OpeningFrames.write(opening, 1, 0);
             secure.setSoTimeout(Timeouts.MILLIS);
             secure.getOutputStream().write(ByteBufUtil.getBytes(opening));
 

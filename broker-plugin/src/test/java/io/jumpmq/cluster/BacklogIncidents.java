@@ -48,11 +48,11 @@ final class BacklogIncidents {
     private List<Job> waitForRing(ClusteredNode node) throws IOException {
         String slow =
                 dice.pick(QUEUES.stream().filter(name -> !name.equals(STANDARD)).toList());
-        nodes.insist(node, RingCommands.moveTo(QUEUES, slow));
+        nodes.insist(node, RingCatalogCommands.moveTo(QUEUES, slow));
         clients.slowDown(slow);
         clients.publish(node, RingClient.RING, dice.pick(StandardQueue.KEYS), Job.Fate.HEALTHY);
         clients.await("the publish is answered", clients::areAnswered);
-        nodes.insist(node, RingCommands.moveTo(QUEUES, STANDARD));
+        nodes.insist(node, RingCatalogCommands.moveTo(QUEUES, STANDARD));
         List<Job> held = standard.publishToEachKey(node);
         standard.awaitProblem("ring_wait", null, () -> !nodes.hasRingWaits());
         standard.replaceLeader(Kind.RING_WAIT);

@@ -22,16 +22,16 @@ class BacklogMoveTest extends BacklogScenario {
 
     private void start(Map<String, Object> ofA, Map<String, Object> ofB) throws IOException {
         boot();
-        command(RingCommands.declareExchange(node, RING, "x-consistent-hash"));
+        command(RingCatalogCommands.declareExchange(node, RING, "x-consistent-hash"));
         QUEUES.forEach(queue -> command(
-                RingCommands.declareQueue(node, queue, queue.equals("a") ? ofA : queue.equals("b") ? ofB : Map.of())));
+                RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : queue.equals("b") ? ofB : Map.of())));
         bind("a");
         publishAll("k1", "k2", "k3");
         bind("b");
     }
 
     private void retire() {
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(300);
     }
 
@@ -57,7 +57,7 @@ class BacklogMoveTest extends BacklogScenario {
             node.pageOut();
         }
 
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(50);
 
         assertThat(drain("b")).containsExactly("k1", "k2", "k3");
@@ -232,7 +232,7 @@ class BacklogMoveTest extends BacklogScenario {
         run(3_000);
 
         bind("a");
-        command(RingCommands.retire("b"));
+        command(RingCatalogCommands.retire("b"));
         run(300);
 
         assertThat(drain("a")).containsExactly("k1", "k2", "k3", "with an id");
@@ -245,7 +245,7 @@ class BacklogMoveTest extends BacklogScenario {
         publisher.publish("", "a", "small", 0);
         run(100);
 
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(50);
 
         assertThat(figures("b").ready()).isEqualTo(5);

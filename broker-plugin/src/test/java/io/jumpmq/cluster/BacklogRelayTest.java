@@ -36,7 +36,7 @@ class BacklogRelayTest extends BacklogScenario {
 
     private void retire() {
         moveTo("c");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(300);
     }
 
@@ -134,8 +134,8 @@ class BacklogRelayTest extends BacklogScenario {
         RingClient ofC = connect().consume("c", 0);
         RingClient ofD = connect().consume("d", 0);
 
-        command(RingCommands.setWeights(QUEUES, queue -> queue.equals("c") ? 1_000 : queue.equals("d") ? 1 : 0));
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.setWeights(QUEUES, queue -> queue.equals("c") ? 1_000 : queue.equals("d") ? 1 : 0));
+        command(RingCatalogCommands.retire("a"));
         run(300);
 
         assertThat(ofD.held()).hasSizeGreaterThan(5);
@@ -149,8 +149,8 @@ class BacklogRelayTest extends BacklogScenario {
         start(ALPHABET);
         RingClient ofD = connect().consume("d", 0);
 
-        command(RingCommands.setWeights(QUEUES, queue -> queue.equals("c") ? 1_000 : queue.equals("d") ? 1 : 0));
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.setWeights(QUEUES, queue -> queue.equals("c") ? 1_000 : queue.equals("d") ? 1 : 0));
+        command(RingCatalogCommands.retire("a"));
         run(300);
 
         assertThat(ofD.held()).containsExactlyInAnyOrder(ALPHABET);

@@ -131,7 +131,7 @@ class ChainedWaitsTest extends SimulatedRing {
 
     private void declareRingAgain() {
         command(new Command.DeleteExchange(VHOST, RING, false));
-        command(RingCommands.declareRing(node, TIMEOUT_MILLIS));
+        command(RingCatalogCommands.declareRing(node, TIMEOUT_MILLIS));
     }
 
     @Test

@@ -296,12 +296,12 @@ final class KeyedWorkStory extends Story {
 
     /** Gives an empty ring a queue again, but only after its retirements have ended without one. */
     private void bindIfEmpty(ClusteredNode node) {
-        nodes.insist(node, RingCommands.setWeights(List.of(), queue -> 0)); // The node now knows all earlier changes.
+        nodes.insist(node, RingCatalogCommands.setWeights(List.of(), queue -> 0)); // The node now knows all earlier changes.
         queues.await(
                 "the retirements of an empty ring end",
                 () -> !nodes.hasRetirements() || !RingOperator.bindings(node).isEmpty());
         if (RingOperator.bindings(node).isEmpty()) {
-            nodes.insist(node, RingCommands.bind(node.broker(), dice.pick(QUEUES)));
+            nodes.insist(node, RingCatalogCommands.bind(node.broker(), dice.pick(QUEUES)));
         }
     }
 

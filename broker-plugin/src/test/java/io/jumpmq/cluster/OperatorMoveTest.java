@@ -119,7 +119,7 @@ class OperatorMoveTest extends BacklogScenario {
                 false,
                 fanout,
                 node.broker().operator()));
-        command(RingCommands.bind(node, "later", DestinationKind.QUEUE, "b", ""));
+        command(RingCatalogCommands.bind(node, "later", DestinationKind.QUEUE, "b", ""));
         for (String queue : List.of("a", "b")) {
             publisher.publishWithHeaders("", queue, "m", Map.of("x-deduplication-header", "id", "x-delay", 10));
         }

@@ -25,9 +25,9 @@ class OrderedBindsTest extends SimulatedRing {
     @Test
     void bindingOneByOneTakesAFixedAmountOfWorkForEachQueue() throws IOException {
         boot();
-        command(RingCommands.declareRing(node, 0));
+        command(RingCatalogCommands.declareRing(node, 0));
         for (int i = 0; i < COUNT; i++) {
-            command(RingCommands.declareQueue(node, "q" + i, Map.of()));
+            command(RingCatalogCommands.declareQueue(node, "q" + i, Map.of()));
         }
         long messagesBefore = loopMessages();
 

@@ -32,10 +32,10 @@ class OrderedRingClusterTest extends ReplicationScenario {
         stable = cluster.nodes().get(0);
         leader = cluster.nodes().get(1);
         third = cluster.nodes().get(2);
-        cluster.command(stable, RingCommands.declareRing(stable.broker(), TIMEOUT_MILLIS));
-        cluster.command(leader, RingCommands.declareQueue(leader.broker(), "a", Map.of("x-queue-type", type)));
-        cluster.command(stable, RingCommands.declareQueue(stable.broker(), "b", Map.of()));
-        cluster.command(stable, RingCommands.moveTo(QUEUES, "a"));
+        cluster.command(stable, RingCatalogCommands.declareRing(stable.broker(), TIMEOUT_MILLIS));
+        cluster.command(leader, RingCatalogCommands.declareQueue(leader.broker(), "a", Map.of("x-queue-type", type)));
+        cluster.command(stable, RingCatalogCommands.declareQueue(stable.broker(), "b", Map.of()));
+        cluster.command(stable, RingCatalogCommands.moveTo(QUEUES, "a"));
         run(500);
     }
 
@@ -52,7 +52,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
     }
 
     private void moveToB() {
-        var unused = cluster.ask(stable, RingCommands.moveTo(QUEUES, "b"));
+        var unused = cluster.ask(stable, RingCatalogCommands.moveTo(QUEUES, "b"));
         cluster.await(
                 "the change", 1_000, () -> stable.broker().vhost().queue("a").epoch() > 0);
         run(200);
@@ -88,11 +88,11 @@ class OrderedRingClusterTest extends ReplicationScenario {
         Map<String, Object> window = Map.of("deduplication-window", 600_000);
         cluster.command(
                 stable, new Command.SetPolicy(VHOST, Policy.of("p", "^b$", Policy.Target.QUEUES, 0, window, false)));
-        cluster.command(stable, RingCommands.moveTo(QUEUES, "b"));
+        cluster.command(stable, RingCatalogCommands.moveTo(QUEUES, "b"));
         RingClient consumer = connect(third).consume("b", 0);
         consumer.publishWithId("key", "id");
         run(2_000);
-        cluster.command(stable, RingCommands.moveTo(QUEUES, "a"));
+        cluster.command(stable, RingCatalogCommands.moveTo(QUEUES, "a"));
         run(500);
         assertThat(consumer.held()).containsExactly("id");
 
@@ -230,7 +230,7 @@ class OrderedRingClusterTest extends ReplicationScenario {
             faults.cut(leader, stable);
             publisher.publish("key", "unsafe");
         });
-        var unused = cluster.ask(stable, RingCommands.moveTo(QUEUES, "b"));
+        var unused = cluster.ask(stable, RingCatalogCommands.moveTo(QUEUES, "b"));
         faults.crash(leader);
         faults.breakLanes(leader, stable);
         faults.breakLanes(leader, third);

@@ -81,7 +81,7 @@ final class OrderedRingStory extends Story {
         cluster.start(3, node -> {});
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(pick(List.of(0, 5, 30)), 0, 0));
         ClusteredNode first = cluster.nodes().get(0);
-        cluster.command(first, RingCommands.declareRing(first.broker(), 0));
+        cluster.command(first, RingCatalogCommands.declareRing(first.broker(), 0));
         for (String queue : QUEUES) {
             Map<String, Object> arguments = new HashMap<>();
             arguments.put(oneIn(2) ? "x-elastic" : "x-single-active-consumer", true);
@@ -91,9 +91,9 @@ final class OrderedRingStory extends Story {
                         Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 50, "x-delayed-retry-max", 400));
             }
             ClusteredNode home = pick(cluster.nodes());
-            cluster.command(home, RingCommands.declareQueue(home.broker(), queue, arguments));
+            cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), queue, arguments));
         }
-        cluster.command(first, RingCommands.setWeights(QUEUES, queue -> 1));
+        cluster.command(first, RingCatalogCommands.setWeights(QUEUES, queue -> 1));
         cluster.run(500);
     }
 
@@ -165,8 +165,8 @@ final class OrderedRingStory extends Story {
         ask(
                 node,
                 oneIn(2)
-                        ? RingCommands.moveTo(QUEUES, kept)
-                        : RingCommands.setWeights(QUEUES, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
+                        ? RingCatalogCommands.moveTo(QUEUES, kept)
+                        : RingCatalogCommands.setWeights(QUEUES, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
     }
 
     private void ask(ClusteredNode node, Command command) {

@@ -173,9 +173,9 @@ class OrderedRingTest extends SimulatedRing {
         Catalog catalog = new Catalog(node.broker().catalog().exchangeTypes(), CatalogObserver.NONE);
         catalog.applyAll(node.broker().catalog().snapshot());
         for (int i = 0; i < 2_000; i++) {
-            catalog.applyAll(Decisions.decide(catalog, RingCommands.moveTo(QUEUES, i % 2 == 0 ? "b" : "a")));
+            catalog.applyAll(Decisions.decide(catalog, RingCatalogCommands.moveTo(QUEUES, i % 2 == 0 ? "b" : "a")));
         }
-        assertThatThrownBy(() -> Decisions.decide(catalog, RingCommands.moveTo(QUEUES, "b")))
+        assertThatThrownBy(() -> Decisions.decide(catalog, RingCatalogCommands.moveTo(QUEUES, "b")))
                 .hasMessageContaining("queue 'a' has not drained after 1000 earlier changes");
         assertThat(Decisions.decide(
                         catalog,

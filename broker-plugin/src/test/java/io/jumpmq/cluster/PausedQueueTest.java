@@ -50,7 +50,7 @@ class PausedQueueTest extends SimulatedRing {
                 false,
                 FieldTable.of(arguments),
                 node.broker().operator()));
-        QUEUES.forEach(queue -> command(RingCommands.declareQueue(node, queue, Map.of())));
+        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, Map.of())));
         bind("a");
     }
 
@@ -131,7 +131,7 @@ class PausedQueueTest extends SimulatedRing {
         publish("old");
         pause("a", UNTIL_RESUMED);
         bind("b");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(200);
         for (int i = 0; i < 3_000; i++) {
             publisher.publish("k" + i, "x".repeat(2_000));
@@ -155,7 +155,7 @@ class PausedQueueTest extends SimulatedRing {
         startRing(Map.of());
         pause("a", UNTIL_RESUMED);
         bind("b");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(10_000);
         assertThat(node.vhost().retirements().of(RING)).isEmpty();
     }
@@ -182,7 +182,7 @@ class PausedQueueTest extends SimulatedRing {
         pause("b", UNTIL_RESUMED);
         RingClient ofPaused = consume("b");
         RingClient ofRunning = connect().consume("c", 0);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(2_000);
         assertThat(ofPaused.held()).isEmpty();
         assertThat(ofRunning.held()).hasSize(20);

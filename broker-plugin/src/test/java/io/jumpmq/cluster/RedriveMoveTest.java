@@ -76,7 +76,7 @@ class RedriveMoveTest extends BacklogScenario {
         prepare(Map.of());
         delete("b");
         if (isDeclaredAgain) {
-            command(RingCommands.declareQueue(node, "b", Map.of()));
+            command(RingCatalogCommands.declareQueue(node, "b", Map.of()));
         }
 
         redrive();

@@ -15,15 +15,15 @@ class RelayOverBrokenLinkTest extends ReplicationScenario {
         cluster.start(2, node -> {});
         ClusteredNode ofA = cluster.nodes().get(0);
         ClusteredNode ofB = cluster.nodes().get(1);
-        cluster.command(ofA, RingCommands.declareRing(ofA.broker(), 0));
-        cluster.command(ofA, RingCommands.declareQueue(ofA.broker(), "a", Map.of()));
-        cluster.command(ofB, RingCommands.declareQueue(ofB.broker(), "b", Map.of()));
-        cluster.command(ofA, RingCommands.moveTo(List.of("a", "b"), "a"));
+        cluster.command(ofA, RingCatalogCommands.declareRing(ofA.broker(), 0));
+        cluster.command(ofA, RingCatalogCommands.declareQueue(ofA.broker(), "a", Map.of()));
+        cluster.command(ofB, RingCatalogCommands.declareQueue(ofB.broker(), "b", Map.of()));
+        cluster.command(ofA, RingCatalogCommands.moveTo(List.of("a", "b"), "a"));
         RingClient publisher = new RingClient(ofA.broker(), 1);
         List.of("1", "2").forEach(body -> publisher.publish("key", body));
         cluster.run(200);
-        cluster.command(ofA, RingCommands.moveTo(List.of("a", "b"), "b"));
-        cluster.command(ofA, RingCommands.retire("a"));
+        cluster.command(ofA, RingCatalogCommands.moveTo(List.of("a", "b"), "b"));
+        cluster.command(ofA, RingCatalogCommands.retire("a"));
         RingClient consumer = new RingClient(ofB.broker(), 2).consume("b", 1);
         awaitDelivery(consumer);
 

@@ -55,10 +55,10 @@ final class RetirementChanges {
 
     void declare(ClusteredNode node) {
         if (!plan.isOrdered()) {
-            cluster.command(node, RingCommands.declareExchange(node.broker(), SIDE, "fanout"));
+            cluster.command(node, RingCatalogCommands.declareExchange(node.broker(), SIDE, "fanout"));
             WorkQueue queue = WorkQueue.drawLossless(SIDE, true, false, dice.random());
-            cluster.command(node, RingCommands.declareQueue(node.broker(), SIDE, queue.arguments()));
-            cluster.command(node, RingCommands.bind(node.broker(), SIDE, DestinationKind.QUEUE, SIDE, ""));
+            cluster.command(node, RingCatalogCommands.declareQueue(node.broker(), SIDE, queue.arguments()));
+            cluster.command(node, RingCatalogCommands.bind(node.broker(), SIDE, DestinationKind.QUEUE, SIDE, ""));
             clients.consumeFrom(queue);
         }
     }
@@ -74,13 +74,13 @@ final class RetirementChanges {
             // No queue could retire from a ring to which an exchange is bound.
             bindings(node).stream()
                     .filter(binding -> binding.kind() == DestinationKind.EXCHANGE)
-                    .forEach(binding -> nodes.ask(node, RingCommands.unbind(node.broker(), binding)));
+                    .forEach(binding -> nodes.ask(node, RingCatalogCommands.unbind(node.broker(), binding)));
             return;
         }
         if (!plan.isOrdered()) {
             // The broker may refuse this. If it does not, the retirement must still end.
             counts.add("binds of an exchange during a retirement");
-            nodes.ask(node, RingCommands.bind(node.broker(), RING, DestinationKind.EXCHANGE, SIDE, "3"));
+            nodes.ask(node, RingCatalogCommands.bind(node.broker(), RING, DestinationKind.EXCHANGE, SIDE, "3"));
         }
         if (!dice.oneIn(3)) {
             change(node, dice.pick(retirements(node)).queue(), nextKind());
@@ -111,7 +111,7 @@ final class RetirementChanges {
     }
 
     private void bind(ClusteredNode node, String queue, String event) {
-        nodes.ask(node, RingCommands.bind(node.broker(), queue), () -> counts.add(event));
+        nodes.ask(node, RingCatalogCommands.bind(node.broker(), queue), () -> counts.add(event));
     }
 
     /** Unbinds a queue, unless it is the last one. Other changes in flight may still leave the ring empty. */
@@ -120,7 +120,7 @@ final class RetirementChanges {
         if (bindings.stream().map(Change.BindingAdded::destination).distinct().count() > 1) {
             nodes.ask(
                     node,
-                    RingCommands.unbind(node.broker(), dice.pick(bindings)),
+                    RingCatalogCommands.unbind(node.broker(), dice.pick(bindings)),
                     () -> counts.add("unbinds during a retirement"));
         }
     }
@@ -128,12 +128,12 @@ final class RetirementChanges {
     /** Binds the retiring queue again, which is deferred, and then removes all other bindings. */
     private void emptyRing(ClusteredNode node, String retiring) throws IOException {
         nodes.heal();
-        nodes.insist(node, RingCommands.bind(node.broker(), retiring));
+        nodes.insist(node, RingCatalogCommands.bind(node.broker(), retiring));
         if (retirements(node).stream().anyMatch(one -> !one.binds().isEmpty())) {
             counts.add("rings emptied with a deferred bind");
         }
         for (Change.BindingAdded binding : bindings(node)) {
-            nodes.insist(node, RingCommands.unbind(node.broker(), binding));
+            nodes.insist(node, RingCatalogCommands.unbind(node.broker(), binding));
         }
     }
 
@@ -165,13 +165,13 @@ final class RetirementChanges {
         if (staying.size() > 1) {
             String dead = dice.pick(staying);
             counts.add("retirements after a ring change without consumers");
-            nodes.ask(node, RingCommands.moveTo(staying, dead));
+            nodes.ask(node, RingCatalogCommands.moveTo(staying, dead));
             clients.run(10);
             clients.kill(dead);
             clients.burst(node, RING, 40, 0);
             clients.run(5);
             boolean staysBound = dice.oneIn(2);
-            nodes.ask(node, RingCommands.setWeights(staying, queue -> staysBound || !queue.equals(dead) ? 1 : 0));
+            nodes.ask(node, RingCatalogCommands.setWeights(staying, queue -> staysBound || !queue.equals(dead) ? 1 : 0));
             clients.run(10);
             ring.retire(node, dead);
             clients.run(20);

@@ -34,10 +34,10 @@ class RetirementClusterTest extends ReplicationScenario {
         stable = cluster.nodes().get(0);
         leader = cluster.nodes().get(1);
         homeOfB = cluster.nodes().get(2);
-        cluster.command(stable, RingCommands.declareRing(stable.broker(), 0));
-        cluster.command(leader, RingCommands.declareQueue(leader.broker(), "a", Map.of()));
-        cluster.command(homeOfB, RingCommands.declareQueue(homeOfB.broker(), "b", ofB));
-        cluster.command(stable, RingCommands.setWeights(List.of("a", "b"), queue -> queue.equals("a") ? 10_000 : 1));
+        cluster.command(stable, RingCatalogCommands.declareRing(stable.broker(), 0));
+        cluster.command(leader, RingCatalogCommands.declareQueue(leader.broker(), "a", Map.of()));
+        cluster.command(homeOfB, RingCatalogCommands.declareQueue(homeOfB.broker(), "b", ofB));
+        cluster.command(stable, RingCatalogCommands.setWeights(List.of("a", "b"), queue -> queue.equals("a") ? 10_000 : 1));
         publisher = connect(stable.broker());
         publish(20);
         run(500);
@@ -73,7 +73,7 @@ class RetirementClusterTest extends ReplicationScenario {
     void whileTheNewQueueIsDownTheRetiringOneKeepsAcceptingItsKeys() throws IOException {
         start();
         faults.crash(homeOfB);
-        cluster.command(stable, RingCommands.retire("a"));
+        cluster.command(stable, RingCatalogCommands.retire("a"));
         run(5_000);
         publish(20);
         run(500);
@@ -86,7 +86,7 @@ class RetirementClusterTest extends ReplicationScenario {
     void aMessageThatMovesAgainAfterABrokenLinkIsFlaggedAsRedelivered() throws IOException {
         start();
         RingClient consumer = connect(homeOfB.broker()).consume("b", 0);
-        var unused = cluster.ask(stable, RingCommands.retire("a"));
+        var unused = cluster.ask(stable, RingCatalogCommands.retire("a"));
         cluster.await("a moved message", () -> {
             consumer.listen();
             return !consumer.held().isEmpty();
@@ -106,7 +106,7 @@ class RetirementClusterTest extends ReplicationScenario {
         // With this overflow mode, the retirement moves one message per round trip.
         start(Map.of("x-max-length", 1_000_000, "x-overflow", "reject-publish"));
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(10, 0, 0));
-        cluster.command(stable, RingCommands.retire("a"));
+        cluster.command(stable, RingCatalogCommands.retire("a"));
         String padding = " ".repeat(30_000);
         cluster.await("the retirement has ended", 20_000, () -> {
             publisher.listen();
@@ -132,7 +132,7 @@ class RetirementClusterTest extends ReplicationScenario {
     @Test
     void aRetiringQueueAcceptsPublishesAgainIfItsLastMessagesCannotMove() throws IOException {
         start();
-        cluster.command(stable, RingCommands.retire("a"));
+        cluster.command(stable, RingCatalogCommands.retire("a"));
         long epoch = retirements().get(0).epoch();
         cluster.await(
                 "the backlog has moved",

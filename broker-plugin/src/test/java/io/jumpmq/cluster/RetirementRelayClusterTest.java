@@ -59,17 +59,17 @@ class RetirementRelayClusterTest extends ReplicationScenario {
         ClusteredNode leaderOfB = cluster.nodes().get(2);
         Map<String, Object> quorum = Map.of("x-queue-type", "quorum");
         Policy policy = Policy.of("p", "", Policy.Target.EXCHANGES, 0, Map.of("retire-after", 1_000), false);
-        cluster.command(stable, RingCommands.declareRing(stable.broker(), 30_000));
+        cluster.command(stable, RingCatalogCommands.declareRing(stable.broker(), 30_000));
         cluster.command(stable, new Command.SetPolicy(SimulatedNode.VHOST, policy));
-        cluster.command(leader, RingCommands.declareQueue(leader.broker(), "a", quorum));
-        cluster.command(leaderOfB, RingCommands.declareQueue(leaderOfB.broker(), "b", quorum));
-        cluster.command(stable, RingCommands.bind(stable.broker(), "a"));
+        cluster.command(leader, RingCatalogCommands.declareQueue(leader.broker(), "a", quorum));
+        cluster.command(leaderOfB, RingCatalogCommands.declareQueue(leaderOfB.broker(), "b", quorum));
+        cluster.command(stable, RingCatalogCommands.bind(stable.broker(), "a"));
         publisher = new RingClient(stable.broker(), 1);
         while (published < 100) {
             publish();
         }
         cluster.run(1_000);
-        cluster.command(stable, RingCommands.bind(stable.broker(), "b"));
+        cluster.command(stable, RingCatalogCommands.bind(stable.broker(), "b"));
         consumer = new RingClient(stable.broker(), 2).consume("b", 3);
         while (processed.size() < 20) {
             assertThat(published)

@@ -49,7 +49,7 @@ class RetirementRelayTest extends SimulatedRing {
                 FieldTable.of(arguments),
                 node.broker().operator()));
         QUEUES.forEach(
-                queue -> command(RingCommands.declareQueue(node, queue, queue.compareTo("c") < 0 ? ofOld : ofNew)));
+                queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.compareTo("c") < 0 ? ofOld : ofNew)));
         bind("a");
         bind("b");
         run(200);
@@ -176,7 +176,7 @@ class RetirementRelayTest extends SimulatedRing {
         bind("c");
         serve("c", 5);
         for (String queue : List.of("a", "b")) {
-            command(RingCommands.retire(queue));
+            command(RingCatalogCommands.retire(queue));
             work(6_000, true);
         }
         assertEndsInOrder();
@@ -192,7 +192,7 @@ class RetirementRelayTest extends SimulatedRing {
         }
         moveTo("c");
         serve("c", 5);
-        command(RingCommands.retire("a", "b"));
+        command(RingCatalogCommands.retire("a", "b"));
         assertEndsInOrder();
     }
 
@@ -201,7 +201,7 @@ class RetirementRelayTest extends SimulatedRing {
         start(Map.of("x-ordered-timeout", 3_000), Map.of(), Map.of());
         publish(100);
         moveTo("c");
-        command(RingCommands.retire("a", "b"));
+        command(RingCatalogCommands.retire("a", "b"));
         run(2_000);
         assertThat(obstacleOf("a")).contains("no consumer of the ring takes them");
         run(4_000);
@@ -218,9 +218,9 @@ class RetirementRelayTest extends SimulatedRing {
         moveTo("a");
         publisher.publish("old", "old 0");
         run(100);
-        command(RingCommands.setWeights(List.of("a", "c"), queue -> 1));
+        command(RingCatalogCommands.setWeights(List.of("a", "c"), queue -> 1));
         RingClient hanging = connect().consume("c", 1);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(200);
         assertThat(hanging.held()).containsExactly("old 0");
 
@@ -245,7 +245,7 @@ class RetirementRelayTest extends SimulatedRing {
         publish(100);
         moveTo("c");
         serve("c", 1);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(500);
 
         var unused = new OperatorChannel(node.broker()).purge(node.vhost().queue("a"));
@@ -275,7 +275,7 @@ class RetirementRelayTest extends SimulatedRing {
         List.of("rejected", "poison", "good").forEach(this::publish);
         moveTo("c");
         publish("newer");
-        command(RingCommands.retire("a", "b"));
+        command(RingCatalogCommands.retire("a", "b"));
         RingClient consumer = consume("c");
         run(200);
         consumer.reject();
@@ -301,7 +301,7 @@ class RetirementRelayTest extends SimulatedRing {
         // Queue d takes the place of a, so it gets all of its keys, and b and c wait for d.
         bind("d");
         serve("d", 1);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(200);
         assertThat(consumers)
                 .allSatisfy((queue, consumer) ->
@@ -331,7 +331,7 @@ class RetirementRelayTest extends SimulatedRing {
         List.of("first", "second", "fatal", "third", "fourth").forEach(body -> publisher.publish(body, body));
         run(200);
         moveTo("c");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         RingClient worker = connect().consume("c", 100);
         int deaths = 0;
         for (int step = 0; step < 100 && deaths < 10; step++) {
@@ -366,7 +366,7 @@ class RetirementRelayTest extends SimulatedRing {
         moveTo("a");
         publish(100);
         moveTo("c");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         RingClient failing = connect().consume("c", 10);
         int attempts = 0;
         for (int step = 0; step < 1_000; step++) {
@@ -388,7 +388,7 @@ class RetirementRelayTest extends SimulatedRing {
         List.of("poison", "good").forEach(body -> publisher.publish(body, body));
         run(200);
         moveTo("c");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         RingClient consumer = connect().consume("c", 1);
         for (int attempt = 0; attempt < 4; attempt++) {
             run(200);
@@ -445,7 +445,7 @@ class RetirementRelayTest extends SimulatedRing {
         List.of(bodies).forEach(body -> publisher.publish("key", body));
         run(200);
         moveTo("c");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         RingClient consumer = connect().consume("c", 5);
         run(500);
         assertThat(consumer.held()).containsExactly(bodies[0]);
@@ -460,7 +460,7 @@ class RetirementRelayTest extends SimulatedRing {
         publish(100);
         bind("c");
         serve("c", 5);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         work(5_000, true);
         assertThat(obstacleOf("a")).contains("close the connection of a consumer that hangs");
         hung.close();
@@ -473,7 +473,7 @@ class RetirementRelayTest extends SimulatedRing {
         publish(100);
         moveTo("c");
         serve("c", 1);
-        command(RingCommands.retire("a", "b"));
+        command(RingCatalogCommands.retire("a", "b"));
         work(300, false);
         List.of("a", "b").forEach(queue -> command(new Command.CancelRetirement(VHOST, RING, queue)));
         List.of("a", "b").forEach(queue -> serve(queue, 1));

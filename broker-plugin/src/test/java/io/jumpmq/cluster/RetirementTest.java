@@ -50,7 +50,7 @@ class RetirementTest extends SimulatedRing {
                 false,
                 FieldTable.of(ofRing),
                 node.broker().operator()));
-        QUEUES.forEach(queue -> command(RingCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
+        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
         bind("a");
         bind("b");
         run(200);
@@ -119,7 +119,7 @@ class RetirementTest extends SimulatedRing {
         start(Map.of(), kind, Map.of());
         publish(400);
         node.pageOut();
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         publishUntilRetired();
         assertThat(ready("a")).isZero();
         assertThat(publisher.confirmed).hasSize(published);
@@ -134,7 +134,7 @@ class RetirementTest extends SimulatedRing {
         publish(100);
         RingClient consumer = consume("a");
         int backlog = ready("a");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         RingClient getter = connect();
         getter.get("a");
         run(11_000);
@@ -155,7 +155,7 @@ class RetirementTest extends SimulatedRing {
         start();
         publish(100);
         consume("a");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         publish(100);
         run(500);
         crash();
@@ -172,9 +172,9 @@ class RetirementTest extends SimulatedRing {
         run(200);
         publish(200);
         RingClient ofC = consume("c");
-        command(RingCommands.retire("c"));
+        command(RingCatalogCommands.retire("c"));
         publish(50);
-        command(RingCommands.retire("b", "c"));
+        command(RingCatalogCommands.retire("b", "c"));
         publish(50);
         ofC.close();
         publishUntilRetired();
@@ -194,7 +194,7 @@ class RetirementTest extends SimulatedRing {
     void aFullQueueDelaysTheMoveAndKeepsItsOrder(Map<String, Object> limit) throws IOException {
         start(Map.of(), Map.of(), limit);
         publish(100);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(3_000);
         assertThat(progress().obstacle()).isEqualTo("queue 'b' is full; consume from it, or raise its length limit");
         RingClient consumer = connect().consume("b", 0);
@@ -213,7 +213,7 @@ class RetirementTest extends SimulatedRing {
         start(Map.of(), Map.of(), Map.of("x-max-length", 60));
         publish(100);
         int own = ready("b");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(3_000);
         assertThat(ready("b")).isEqualTo(60);
 
@@ -234,7 +234,7 @@ class RetirementTest extends SimulatedRing {
     private void fillBeyondTheLimit(boolean isElastic) throws IOException {
         start(Map.of(), Map.of(), Map.of("x-max-length", 60, "x-overflow", "drop-head", "x-elastic", isElastic));
         publish(60);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(3_000);
         assertThat(retirements()).isEmpty();
         publish(20);
@@ -287,14 +287,14 @@ class RetirementTest extends SimulatedRing {
     @Test
     void aRetiredQueueExpiresOnlyOnceItsLateMessagesAreGone() throws IOException {
         start(Map.of(), Map.of("x-expires", 10_000), Map.of());
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(5_000);
         assertThat(retirements()).isEmpty();
         publisher.publish("", "a", "late", 0);
         run(40_000);
         assertThat(ready("a")).isOne();
 
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(20_000);
         assertThat(node.vhost().queue("a")).isNull();
         assertThat(ready("b")).isOne();
@@ -315,7 +315,7 @@ class RetirementTest extends SimulatedRing {
             act("a", KeyOperations.Action.PAUSE, "k" + i);
         }
         publish(50);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(3_000);
         publish(50);
         run(100);
@@ -331,7 +331,7 @@ class RetirementTest extends SimulatedRing {
     @Test
     void aRetirementEndsWhileClientsPublishDirectlyToTheQueue() throws IOException {
         start();
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         for (int turn = 0; turn < 300; turn++) {
             publisher.publish("", "a", "direct", 0);
             run(10);
@@ -346,12 +346,12 @@ class RetirementTest extends SimulatedRing {
         start();
         publish(100);
         RingClient consumer = consume("a");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(200);
         consumer.ack();
         consumer.close();
         bind("a");
-        command(RingCommands.setWeights(List.of("a"), queue -> 2));
+        command(RingCatalogCommands.setWeights(List.of("a"), queue -> 2));
         run(300);
         assertThat(retirements()).isEmpty();
         assertThat(node.vhost().ringWaits().lostOrders(RING))
@@ -371,7 +371,7 @@ class RetirementTest extends SimulatedRing {
     private void bindDuringAStalledMove(boolean isOrdered) throws IOException {
         start(Map.of("x-ordered", isOrdered), Map.of(), Map.of("x-max-length", 60, "x-overflow", "reject-publish"));
         publish(100);
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(3_000);
         bind("a");
     }
@@ -406,7 +406,7 @@ class RetirementTest extends SimulatedRing {
     @Test
     void anUnbindWithdrawsADeferredBind() throws IOException {
         bindDuringAStalledMove(false);
-        command(RingCommands.unbind(node, "a"));
+        command(RingCatalogCommands.unbind(node, "a"));
         connect().consume("b", 0);
         publishUntilRetired();
         assertThat(members()).containsExactly("b");
@@ -443,7 +443,7 @@ class RetirementTest extends SimulatedRing {
         RingClient consumer = consume("a");
         int older = ready("a") + 1;
         bind("c");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(2_000);
         for (int i = 0; i < older; i++) {
             consumer.ack();
@@ -465,8 +465,8 @@ class RetirementTest extends SimulatedRing {
     private void empty(Emptying how) {
         switch (how) {
             case DELETE -> delete("b");
-            case UNBIND -> command(RingCommands.unbind(node, "b"));
-            case WEIGHT -> command(RingCommands.setWeights(List.of("b"), queue -> 0));
+            case UNBIND -> command(RingCatalogCommands.unbind(node, "b"));
+            case WEIGHT -> command(RingCatalogCommands.setWeights(List.of("b"), queue -> 0));
             case RING_FILE -> command(restore());
         }
     }
@@ -494,7 +494,7 @@ class RetirementTest extends SimulatedRing {
     @Test
     void whileTheRingIsEmptyARetiringQueueServesItsOwnConsumers() throws IOException {
         bindDuringAStalledMove(false);
-        command(RingCommands.unbind(node, "a"));
+        command(RingCatalogCommands.unbind(node, "a"));
         RingClient consumer = consume("a");
         assertThat(consumer.held()).isEmpty();
         delete("b");
@@ -538,11 +538,11 @@ class RetirementTest extends SimulatedRing {
     void aMessageThatExpiresInARetiringQueueIsDeadLetteredToItsRing(boolean passesAnotherQueue) throws IOException {
         String exchange = passesAnotherQueue ? "amq.fanout" : RING;
         start(Map.of(), Map.of("x-message-ttl", 2_000, "x-dead-letter-exchange", exchange), Map.of());
-        command(RingCommands.declareQueue(node, "delay", Map.of("x-message-ttl", 100, "x-dead-letter-exchange", RING)));
+        command(RingCatalogCommands.declareQueue(node, "delay", Map.of("x-message-ttl", 100, "x-dead-letter-exchange", RING)));
         bindToFanout("delay");
         publish(100);
         RingClient hanging = consume("a");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
         run(3_000);
         assertThat(ready("b")).isEqualTo(published - hanging.held().size());
     }
@@ -573,7 +573,7 @@ class RetirementTest extends SimulatedRing {
     void aNewQueueWithTheNameOfARetiredOneKeepsItsMessages() throws IOException {
         retireAutomatically();
         delete("a");
-        command(RingCommands.declareQueue(node, "a", Map.of()));
+        command(RingCatalogCommands.declareQueue(node, "a", Map.of()));
         publisher.publish("", "a", "private", 0);
         run(5_000);
         assertThat(ready("a")).isOne();
@@ -652,9 +652,9 @@ class RetirementTest extends SimulatedRing {
     @Test
     void theLastQueueAndAQueueWithOtherBindingsCannotRetire() throws IOException {
         start();
-        assertRefused(RingCommands.retire("a", "b"), "no queue would be left");
+        assertRefused(RingCatalogCommands.retire("a", "b"), "no queue would be left");
         bindToFanout("a");
-        assertRefused(RingCommands.retire("a"), "also bound to exchange 'amq.fanout'");
+        assertRefused(RingCatalogCommands.retire("a"), "also bound to exchange 'amq.fanout'");
     }
 
     private void bindToFanout(String queue) {

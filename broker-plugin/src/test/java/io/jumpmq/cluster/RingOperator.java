@@ -55,12 +55,12 @@ final class RingOperator {
         cluster.command(
                 node,
                 plan.isOrdered()
-                        ? RingCommands.declareRing(node.broker(), plan.timeoutMillis())
-                        : RingCommands.declareExchange(node.broker(), RING, "x-consistent-hash"));
+                        ? RingCatalogCommands.declareRing(node.broker(), plan.timeoutMillis())
+                        : RingCatalogCommands.declareExchange(node.broker(), RING, "x-consistent-hash"));
         Map<String, Object> quorum = Map.of("x-queue-type", "quorum", "x-delivery-limit", -1);
-        cluster.command(node, RingCommands.declareQueue(node.broker(), WorkLedger.DEAD_LETTERS, quorum));
+        cluster.command(node, RingCatalogCommands.declareQueue(node.broker(), WorkLedger.DEAD_LETTERS, quorum));
         QUEUES.forEach(this::declareQueue);
-        cluster.command(node, RingCommands.setWeights(QUEUES, queue -> 1));
+        cluster.command(node, RingCatalogCommands.setWeights(QUEUES, queue -> 1));
         if (plan.retiresAbandonedQueues()) {
             cluster.command(node, retireAfter(500));
             clients.abandon(dice.pick(QUEUES));
@@ -82,7 +82,7 @@ final class RingOperator {
         jobs.declared(queue);
         keepsOrder &= !queue.dropsHead();
         ClusteredNode home = dice.pick(cluster.nodes());
-        cluster.command(home, RingCommands.declareQueue(home.broker(), name, queue.arguments()));
+        cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), name, queue.arguments()));
         clients.consumeFrom(queue);
     }
 
@@ -121,15 +121,15 @@ final class RingOperator {
             nodes.ask(
                     node,
                     dice.oneIn(3)
-                            ? RingCommands.moveTo(changed, kept)
-                            : RingCommands.setWeights(changed, queue -> dice.between(queue.equals(kept) ? 1 : 0, 3)));
+                            ? RingCatalogCommands.moveTo(changed, kept)
+                            : RingCatalogCommands.setWeights(changed, queue -> dice.between(queue.equals(kept) ? 1 : 0, 3)));
         }
     }
 
     void retire(ClusteredNode node, String queue) {
         cluster.trace("retire " + queue);
         retiredAtMillis.put(queue, cluster.nowMillis());
-        nodes.ask(node, RingCommands.retire(queue));
+        nodes.ask(node, RingCatalogCommands.retire(queue));
     }
 
     /**
@@ -138,7 +138,7 @@ final class RingOperator {
     void replaceSafely(ClusteredNode node, String name) throws IOException {
         nodes.heal();
         String next = QUEUES.get((QUEUES.indexOf(name) + 1) % QUEUES.size());
-        nodes.insist(node, RingCommands.setWeights(List.of(next), queue -> 1));
+        nodes.insist(node, RingCatalogCommands.setWeights(List.of(next), queue -> 1));
         replace(node, name);
     }
 
@@ -176,9 +176,9 @@ final class RingOperator {
     void unbindStranded(ClusteredNode survivor, List<String> stranded) {
         List<String> left = new ArrayList<>(QUEUES);
         left.removeAll(stranded);
-        nodes.insist(survivor, RingCommands.setWeights(left, queue -> 1));
-        stranded.forEach(name -> nodes.insist(survivor, RingCommands.unbind(survivor.broker(), name)));
-        stranded.forEach(name -> nodes.insist(survivor, RingCommands.setWeights(List.of(name), queue -> 0)));
+        nodes.insist(survivor, RingCatalogCommands.setWeights(left, queue -> 1));
+        stranded.forEach(name -> nodes.insist(survivor, RingCatalogCommands.unbind(survivor.broker(), name)));
+        stranded.forEach(name -> nodes.insist(survivor, RingCatalogCommands.setWeights(List.of(name), queue -> 0)));
         for (Retirement retirement : retirements(survivor)) {
             nodes.ask(survivor, new Command.CancelRetirement(VHOST, RING, retirement.queue()));
         }

@@ -155,7 +155,7 @@ class RingQueueRowsTest extends SimulatedRing {
         publisher.publish("", "a", "first", 0);
         publisher.publish("", "a", "second", 0);
         consume("a");
-        command(RingCommands.retire("a"));
+        command(RingCatalogCommands.retire("a"));
 
         review(60);
 

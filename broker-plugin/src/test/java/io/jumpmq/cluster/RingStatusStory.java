@@ -92,19 +92,19 @@ final class RingStatusStory extends Story {
     private void declare() {
         ClusteredNode first = cluster.nodes().get(0);
         SimulatedNode broker = first.broker();
-        cluster.command(first, RingCommands.declareExchange(broker, RING, "x-consistent-hash"));
+        cluster.command(first, RingCatalogCommands.declareExchange(broker, RING, "x-consistent-hash"));
         for (int i = 0; i < QUEUES; i++) {
             String name = "q" + i;
             shards.add(new StatusShard(name, counts));
             ClusteredNode home = dice.pick(cluster.nodes());
             Map<String, Object> quorum = Map.of("x-queue-type", "quorum", "x-delivery-limit", -1);
-            cluster.command(home, RingCommands.declareQueue(home.broker(), name, dice.oneIn(2) ? quorum : Map.of()));
+            cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), name, dice.oneIn(2) ? quorum : Map.of()));
             if (i >= DIRECT_QUEUES) {
-                cluster.command(first, RingCommands.declareExchange(broker, name, "fanout"));
-                cluster.command(first, RingCommands.bind(broker, name, DestinationKind.QUEUE, name, ""));
+                cluster.command(first, RingCatalogCommands.declareExchange(broker, name, "fanout"));
+                cluster.command(first, RingCatalogCommands.bind(broker, name, DestinationKind.QUEUE, name, ""));
             }
             DestinationKind kind = i < DIRECT_QUEUES ? DestinationKind.QUEUE : DestinationKind.EXCHANGE;
-            cluster.command(first, RingCommands.bind(broker, RING, kind, name, "10"));
+            cluster.command(first, RingCatalogCommands.bind(broker, RING, kind, name, "10"));
         }
         cluster.run(2_000);
         ConsistentHashRouter ring = Rings.require(broker.vhost(), RING);

@@ -25,7 +25,7 @@ class ShovelBufferInClusterTest extends ReplicationScenario {
         Shovel shovel = new Shovel(VHOST, "s", "", FieldTable.of(keys));
         cluster.command(cluster.nodes().get(1), new Command.SetShovel(shovel));
         ClusteredNode last = cluster.nodes().get(2);
-        cluster.command(last, RingCommands.declareRing(last.broker(), 0));
+        cluster.command(last, RingCatalogCommands.declareRing(last.broker(), 0));
         cluster.run(1_000);
 
         Set<Object> placements = new HashSet<>();

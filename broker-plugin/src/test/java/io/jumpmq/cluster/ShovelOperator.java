@@ -65,15 +65,15 @@ final class ShovelOperator {
     void declare(ClusteredNode node) {
         for (ShovelRoute route : routes) {
             counts.add("shovels from " + route.source());
-            cluster.command(node, RingCommands.declareExchange(node.broker(), route.inlet(), "topic"));
+            cluster.command(node, RingCatalogCommands.declareExchange(node.broker(), route.inlet(), "topic"));
             if (route.source() != Source.EXCHANGE) {
                 declareSource(node, route);
             }
             route.outlets().forEach(queue -> declareQueue(queue.name(), queue.arguments()));
             if (route.target() == Target.FANOUT) {
-                cluster.command(node, RingCommands.declareExchange(node.broker(), FANOUT, "fanout"));
+                cluster.command(node, RingCatalogCommands.declareExchange(node.broker(), FANOUT, "fanout"));
                 for (String queue : route.outletNames()) {
-                    cluster.command(node, RingCommands.bind(node.broker(), FANOUT, DestinationKind.QUEUE, queue, ""));
+                    cluster.command(node, RingCatalogCommands.bind(node.broker(), FANOUT, DestinationKind.QUEUE, queue, ""));
                 }
             }
             if (!route.equals(finite)) {
@@ -89,10 +89,10 @@ final class ShovelOperator {
      * messages on to a second exchange, so that one binding connects all queues at once.
      */
     void declareLateDestination(ClusteredNode node) {
-        cluster.command(node, RingCommands.declareExchange(node.broker(), ShovelRoute.LATE_EXCHANGE, "fanout"));
+        cluster.command(node, RingCatalogCommands.declareExchange(node.broker(), ShovelRoute.LATE_EXCHANGE, "fanout"));
         cluster.command(
                 node,
-                RingCommands.bind(node.broker(), ShovelRoute.LATE_EXCHANGE, DestinationKind.EXCHANGE, FANOUT, ""));
+                RingCatalogCommands.bind(node.broker(), ShovelRoute.LATE_EXCHANGE, DestinationKind.EXCHANGE, FANOUT, ""));
     }
 
     private void declareSource(ClusteredNode node, ShovelRoute route) {
@@ -101,12 +101,12 @@ final class ShovelOperator {
                 route.sourceQueue(),
                 isQuorum ? Map.of("x-queue-type", "quorum", "x-delivery-limit", dice.pick(List.of(-1, 1))) : Map.of());
         cluster.command(
-                node, RingCommands.bind(node.broker(), route.inlet(), DestinationKind.QUEUE, route.sourceQueue(), "#"));
+                node, RingCatalogCommands.bind(node.broker(), route.inlet(), DestinationKind.QUEUE, route.sourceQueue(), "#"));
     }
 
     private void declareQueue(String name, Map<String, Object> arguments) {
         ClusteredNode home = dice.pick(cluster.nodes());
-        cluster.command(home, RingCommands.declareQueue(home.broker(), name, arguments));
+        cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), name, arguments));
     }
 
     /** The names of the declared queues at both ends of the shovels. */

@@ -52,8 +52,8 @@ abstract class SimulatedRing {
     /** Declares the ring and its queues, and gives all keys to queue a. */
     void declare(long timeoutMillis, Map<String, Object> ofA, Map<String, Object> ofOthers) throws IOException {
         boot();
-        command(RingCommands.declareRing(node, timeoutMillis));
-        QUEUES.forEach(queue -> command(RingCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
+        command(RingCatalogCommands.declareRing(node, timeoutMillis));
+        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
         moveTo("a");
     }
 
@@ -102,7 +102,7 @@ abstract class SimulatedRing {
     }
 
     void moveTo(String queue) {
-        command(RingCommands.moveTo(QUEUES, queue));
+        command(RingCatalogCommands.moveTo(QUEUES, queue));
     }
 
     void bind(String queue) {

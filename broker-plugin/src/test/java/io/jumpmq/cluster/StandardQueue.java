@@ -79,7 +79,7 @@ final class StandardQueue {
         ClusteredNode node = recover();
         clients.idle(25); // Lets earlier changes of the ring arrive.
         queues.await("every retirement has ended", () -> ring.stayingQueues().equals(RingOperator.QUEUES));
-        nodes.insist(node, RingCommands.moveTo(RingOperator.QUEUES, STANDARD));
+        nodes.insist(node, RingCatalogCommands.moveTo(RingOperator.QUEUES, STANDARD));
         queues.await(
                 "the ring's waits end, and its queue is not paused",
                 () -> !nodes.hasRingWaits() && queues.isRunning(node, STANDARD));

@@ -55,7 +55,7 @@ class TransferOrderTest extends ReplicationScenario {
         stable = cluster.nodes().get(0);
         second = cluster.nodes().get(1);
         third = cluster.nodes().get(2);
-        cluster.command(stable, RingCommands.declareRing(stable.broker(), 0));
+        cluster.command(stable, RingCatalogCommands.declareRing(stable.broker(), 0));
         publisher = connect(stable);
     }
 
@@ -70,13 +70,13 @@ class TransferOrderTest extends ReplicationScenario {
     }
 
     private void declare(ClusteredNode node, String name, Map<String, Object> arguments) {
-        cluster.command(node, RingCommands.declareQueue(node.broker(), name, arguments));
+        cluster.command(node, RingCatalogCommands.declareQueue(node.broker(), name, arguments));
     }
 
     private void routeTo(String owner, String... others) {
         List<String> queues = new ArrayList<>(List.of(others));
         queues.add(owner);
-        cluster.command(stable, RingCommands.moveTo(queues, owner));
+        cluster.command(stable, RingCatalogCommands.moveTo(queues, owner));
     }
 
     /** Publishes numbered messages with one key to the ring, and waits for their confirms. */
@@ -93,13 +93,13 @@ class TransferOrderTest extends ReplicationScenario {
 
     /** Retires the queue "a", which owns the key, so that the key goes to this queue. */
     private void retireInto(String successor) {
-        var unused = cluster.ask(stable, RingCommands.retire("a"));
+        var unused = cluster.ask(stable, RingCatalogCommands.retire("a"));
         cluster.await("the retirement of a into " + successor, this::isRetiring);
     }
 
     /** Gives the queue "a" so much weight that it owns the key. */
     private void bindBesideA(String other) {
-        cluster.command(stable, RingCommands.setWeights(List.of("a", other), name -> name.equals("a") ? 10_000 : 1));
+        cluster.command(stable, RingCatalogCommands.setWeights(List.of("a", other), name -> name.equals("a") ? 10_000 : 1));
     }
 
     private boolean isRetiring() {
@@ -237,7 +237,7 @@ class TransferOrderTest extends ReplicationScenario {
         stallEventLoops(third, 3_000);
         retireInto("full");
         run(300);
-        var unused = cluster.ask(stable, RingCommands.moveTo(List.of("full", "c"), "c"));
+        var unused = cluster.ask(stable, RingCatalogCommands.moveTo(List.of("full", "c"), "c"));
         run(300);
         publish(1, 0);
         cluster.await("the retirement has ended", () -> !isRetiring());
@@ -434,7 +434,7 @@ class TransferOrderTest extends ReplicationScenario {
         declare(third, "full", Map.of());
         limit("full", "max-length", 0);
         for (String queue : List.of("healthy", "full")) {
-            cluster.command(stable, RingCommands.bind(stable.broker(), "amq.fanout", DestinationKind.QUEUE, queue, ""));
+            cluster.command(stable, RingCatalogCommands.bind(stable.broker(), "amq.fanout", DestinationKind.QUEUE, queue, ""));
         }
         routeTo("a");
         publish(1, 0);
@@ -443,7 +443,7 @@ class TransferOrderTest extends ReplicationScenario {
 
         cluster.command(
                 stable,
-                RingCommands.unbind(
+                RingCatalogCommands.unbind(
                         stable.broker(),
                         new Change.BindingAdded(
                                 VHOST, "amq.fanout", DestinationKind.QUEUE, "full", "", FieldTable.EMPTY)));

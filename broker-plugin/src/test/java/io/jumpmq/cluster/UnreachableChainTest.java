@@ -32,16 +32,16 @@ class UnreachableChainTest {
         cluster.start(3, node -> {});
         ClusteredNode alive = cluster.nodes().get(0);
         ClusteredNode dead = cluster.nodes().get(2);
-        cluster.command(alive, RingCommands.declareRing(alive.broker(), TIMEOUT_MILLIS));
+        cluster.command(alive, RingCatalogCommands.declareRing(alive.broker(), TIMEOUT_MILLIS));
         for (String queue : QUEUES) {
             ClusteredNode home = queue.equals("healthy") || (isSecondDeleted && queue.equals("b")) ? alive : dead;
-            cluster.command(home, RingCommands.declareQueue(home.broker(), queue, Map.of()));
+            cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), queue, Map.of()));
         }
-        cluster.command(alive, RingCommands.moveTo(QUEUES, "a"));
+        cluster.command(alive, RingCatalogCommands.moveTo(QUEUES, "a"));
         cluster.faults.isolate(dead);
         cluster.run(10_000);
 
-        QUEUES.forEach(queue -> cluster.command(alive, RingCommands.moveTo(QUEUES, queue)));
+        QUEUES.forEach(queue -> cluster.command(alive, RingCatalogCommands.moveTo(QUEUES, queue)));
         if (isSecondDeleted) {
             cluster.command(
                     alive,

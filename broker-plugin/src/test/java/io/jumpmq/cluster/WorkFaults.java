@@ -132,7 +132,7 @@ final class WorkFaults {
             return;
         }
         String queue = dice.pick(replicated);
-        nodes.insist(asked, RingCommands.setWeights(staying, name -> name.equals(queue) ? 3 : 1));
+        nodes.insist(asked, RingCatalogCommands.setWeights(staying, name -> name.equals(queue) ? 3 : 1));
         queues.await("the ring's waits end", () -> !nodes.hasRingWaits());
         clients.kill(queue);
         clients.burst(asked, RingClient.RING, 60, LARGE_BYTES);

@@ -2,7 +2,7 @@ package io.jumpmq.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param owed the messages that had been confirmed when the process ended
  * @param log the records of its messages
  */
-record Base(Path directory, Contents whole, List<RequestLedger.State> states, Set<String> owed, LoggedRecords log) {
+record Base(Path directory, ServedContents whole, List<RequestLedger.State> states, Set<String> owed, LoggedRecords log) {
     private static final long MEMORY = 64 << 20;
     private static final int TRIES = 100;
     private static final int MAX_PUBLISHED = 1500;
@@ -46,11 +46,11 @@ record Base(Path directory, Contents whole, List<RequestLedger.State> states, Se
             List<String> faults;
             try (ServedBroker broker = ServedBroker.process(living, settings)) {
                 if (i == 0) {
-                    Workload.declare(broker);
-                    state = stateOf(Contents.of(broker));
+                    DamageWorkload.declare(broker);
+                    state = stateOf(ServedContents.of(broker));
                 }
                 ledger = new RequestLedger(state, there);
-                Workload workload = new Workload(
+                DamageWorkload workload = new DamageWorkload(
                         broker,
                         ledger,
                         random.split(),
@@ -83,18 +83,18 @@ record Base(Path directory, Contents whole, List<RequestLedger.State> states, Se
         return bases;
     }
 
-    private static RequestLedger.State stateOf(Contents contents) throws IOException {
-        return new RequestLedger.State(Workload.topology(contents.topology()), contents.rings());
+    private static RequestLedger.State stateOf(ServedContents contents) throws IOException {
+        return new RequestLedger.State(DamageWorkload.topology(contents.topology()), contents.rings());
     }
 
     private static Base of(Path directory, RequestLedger ledger, Set<String> owed, boolean inOrder) throws Exception {
         Path copy = directory.resolveSibling(directory.getFileName() + "-whole");
         copy(directory, copy);
-        Contents whole;
+        ServedContents whole;
         try (ServedBroker broker = ServedBroker.embedded(copy, MEMORY)) {
-            whole = Contents.of(broker);
+            whole = ServedContents.of(broker);
         } finally {
-            Directories.delete(copy);
+            DirectoryTrees.delete(copy);
         }
         String what = directory.getFileName() + ", which nobody has damaged";
         assertThat(whole.faults()).as(what).isEmpty();
@@ -128,7 +128,7 @@ record Base(Path directory, Contents whole, List<RequestLedger.State> states, Se
     }
 
     /** Whether the topology in these contents includes every change that the broker had confirmed to a client. */
-    boolean allows(Contents contents) throws IOException {
+    boolean allows(ServedContents contents) throws IOException {
         RequestLedger.State found = stateOf(contents);
         return states.stream().anyMatch(state -> isSame(state, found));
     }
@@ -168,7 +168,7 @@ record Base(Path directory, Contents whole, List<RequestLedger.State> states, Se
             } catch (NoSuchFileException e) {
                 // The broker has just renamed or deleted this file.
             }
-            Directories.delete(to);
+            DirectoryTrees.delete(to);
         }
         throw new IOException("a broker that nobody uses never rests");
     }

@@ -1,6 +1,6 @@
 package io.jumpmq.damage;
 
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -114,7 +114,7 @@ record Damage(String file, Kind kind, long from, long to, int bit, long source) 
         Path path = directory.resolve(file);
         switch (kind) {
             case REMOVE -> Files.delete(path);
-            case REMOVE_DIRECTORY -> Directories.delete(path);
+            case REMOVE_DIRECTORY -> DirectoryTrees.delete(path);
             default -> {
                 try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
                     change(channel);

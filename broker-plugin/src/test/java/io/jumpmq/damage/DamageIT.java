@@ -2,7 +2,7 @@ package io.jumpmq.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ class DamageIT {
         try {
             damage(folder);
         } finally {
-            Directories.delete(folder);
+            DirectoryTrees.delete(folder);
         }
     }
 
@@ -57,7 +57,7 @@ class DamageIT {
         for (int i = 0; i < ROUNDS; i++) {
             Base base = bases.get(random.nextInt(bases.size()));
             Path directory = folder.resolve("round-" + i);
-            Round round = new Round(base, directory, new SplittableRandom(SEED + i));
+            DamageRound round = new DamageRound(base, directory, new SplittableRandom(SEED + i));
             try {
                 round.run(i % LAUNCHED == LAUNCHED - 1);
             } catch (Exception e) {
@@ -71,17 +71,17 @@ class DamageIT {
                 violations.add(where + ":\n    " + String.join("\n    ", round.violations()));
                 keep(base, round, i, violations.size());
             }
-            Directories.delete(directory);
+            DirectoryTrees.delete(directory);
         }
         System.out.printf("Damages: %d with seed %d on %d directories: %s%n", ROUNDS, SEED, BASES, outcomes);
         assertThat(violations).as("%d of %d rounds", violations.size(), ROUNDS).isEmpty();
     }
 
-    private static void keep(Base base, Round round, int number, int violations) throws Exception {
+    private static void keep(Base base, DamageRound round, int number, int violations) throws Exception {
         if (violations <= KEPT) {
             Path kept = KEEP.resolve(SEED + "-" + number);
             if (Files.exists(kept)) {
-                Directories.delete(kept);
+                DirectoryTrees.delete(kept);
             }
             Base.copy(base.directory(), kept);
             round.damage().apply(kept);

@@ -13,14 +13,14 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.release.ChangeWorkload;
-import io.jumpmq.release.Endpoint;
-import io.jumpmq.release.KeyedWorkload;
+import io.jumpmq.release.NodeEndpoint;
+import io.jumpmq.release.KeyFeaturesWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
 import io.jumpmq.release.PauseWorkload;
 import io.jumpmq.release.ReleasedList;
 import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
-import io.jumpmq.release.Workload;
+import io.jumpmq.release.ReleaseWorkload;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.security.Mechanisms;
@@ -66,9 +66,9 @@ class ReleasedHttpTest {
                 .dataDirectory(folder.resolve("single"))
                 .start();
         fill(List.of(single));
-        TenantWorkload.fill(List.of(Endpoint.of(single)));
-        PauseWorkload.fill(List.of(Endpoint.of(single)));
-        ChangeWorkload.fill(List.of(Endpoint.of(single)));
+        TenantWorkload.fill(List.of(NodeEndpoint.of(single)));
+        PauseWorkload.fill(List.of(NodeEndpoint.of(single)));
+        ChangeWorkload.fill(List.of(NodeEndpoint.of(single)));
         cluster = EmbeddedCluster.start(
                 3,
                 folder,
@@ -76,24 +76,24 @@ class ReleasedHttpTest {
         fill(cluster);
         // Some fields appear only after the statistics were sampled twice.
         for (JumpMq node : List.of(single, cluster.get(0))) {
-            await().untilAsserted(() -> assertThat(Endpoint.of(node).get("queues"))
+            await().untilAsserted(() -> assertThat(NodeEndpoint.of(node).get("queues"))
                     .allMatch(queue ->
                             queue.has("idle_since") || queue.path("consumers").asInt() > 0));
         }
         // These queues come last, because a waiting transfer keeps them from becoming idle.
-        TransferWorkload.fill(List.of(Endpoint.of(single)));
-        LastingTransferWorkload.fill(List.of(Endpoint.of(single)));
+        TransferWorkload.fill(List.of(NodeEndpoint.of(single)));
+        LastingTransferWorkload.fill(List.of(NodeEndpoint.of(single)));
         delayRetry(single);
         // A pause and the problems come from sampled statistics too.
         await().until(() ->
-                Endpoint.of(single).get("queues/pauses/timed-queue-classic").hasNonNull("resumes_in_milliseconds"));
+                NodeEndpoint.of(single).get("queues/pauses/timed-queue-classic").hasNonNull("resumes_in_milliseconds"));
         awaitProblems(single, "stuck_keys", "paused", "tenant_paused");
         awaitProblems(cluster.get(0), "stuck_keys");
     }
 
     /** Makes a key of the queue {@code failing} wait for a retry. */
     private static void delayRetry(JumpMq node) throws Exception {
-        Endpoint api = Endpoint.of(node);
+        NodeEndpoint api = NodeEndpoint.of(node);
         try (Connection connection = api.connect()) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
@@ -114,14 +114,14 @@ class ReleasedHttpTest {
     }
 
     private static void awaitProblems(JumpMq node, String... kinds) {
-        await().untilAsserted(() -> assertThat(Endpoint.of(node).get("problems").findValuesAsText("kind"))
+        await().untilAsserted(() -> assertThat(NodeEndpoint.of(node).get("problems").findValuesAsText("kind"))
                 .contains(kinds));
     }
 
     private static void fill(List<JumpMq> nodes) throws Exception {
-        List<Endpoint> endpoints = nodes.stream().map(Endpoint::of).toList();
-        Connection connection = Workload.fill(endpoints);
-        KeyedWorkload.fill(endpoints);
+        List<NodeEndpoint> endpoints = nodes.stream().map(NodeEndpoint::of).toList();
+        Connection connection = ReleaseWorkload.fill(endpoints);
+        KeyFeaturesWorkload.fill(endpoints);
         CONNECTIONS.add(connection);
         Channel channel = connection.createChannel();
         channel.basicQos(1);
@@ -185,7 +185,7 @@ class ReleasedHttpTest {
     }
 
     private static ReleasedList responses(JumpMq node, String script, ReleasedList responses) throws Exception {
-        Endpoint api = Endpoint.of(node);
+        NodeEndpoint api = NodeEndpoint.of(node);
         JsonNode channel = api.get("consumers/shop").path(0).path("channel_details");
         String name = api.get("overview").path("node").asText();
         for (String request : script(script)) {
@@ -206,7 +206,7 @@ class ReleasedHttpTest {
                                 .required("sequence")
                                 .toString());
             }
-            Endpoint.Response response =
+            NodeEndpoint.Response response =
                     path.equals("problems") ? completeProblems(api) : api.send(parts[0], path, body);
             responses.add(request, "status " + response.status()).addFields(request, response.body());
         }
@@ -214,7 +214,7 @@ class ReleasedHttpTest {
     }
 
     /** The list of problems omits the rows of a node that needs more than a second, so this may ask repeatedly. */
-    private static Endpoint.Response completeProblems(Endpoint api) {
+    private static NodeEndpoint.Response completeProblems(NodeEndpoint api) {
         return await().until(
                         () -> api.send("GET", "problems", ""),
                         response -> response.body().path("unanswered_nodes").isEmpty());

@@ -18,7 +18,7 @@ public final class ChangeWorkload {
 
     private ChangeWorkload() {}
 
-    public static void fill(List<Endpoint> nodes) throws Exception {
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
         WorkloadChannel.createVhost(nodes.get(0), VHOST);
         WorkloadChannel.forEachType(nodes, VHOST, client -> {
             changeQueues(client);
@@ -28,7 +28,7 @@ public final class ChangeWorkload {
     }
 
     /** Returns what clients observe. This consumes the messages, and ends the postponements and back-offs. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
         return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             observeQueues(client, seen.putObject("queues"));
             observeRing(client, seen.putObject("ring"));

@@ -16,7 +16,7 @@ public final class ClockWorkload {
 
     private ClockWorkload() {}
 
-    static void fillBeforeStep(Endpoint node) throws Exception {
+    static void fillBeforeStep(NodeEndpoint node) throws Exception {
         WorkloadChannel.createUserAndVhost(node, VHOST);
         WorkloadChannel.forEachType(List.of(node), VHOST, client -> {
             client.declare("expiring", Map.of("x-message-ttl", TEN_YEARS));
@@ -30,7 +30,7 @@ public final class ClockWorkload {
         });
     }
 
-    static void fillAfterStep(Endpoint node) throws Exception {
+    static void fillAfterStep(NodeEndpoint node) throws Exception {
         WorkloadChannel.forEachType(List.of(node), VHOST, client -> {
             client.publish("", client.name("expiring"), Map.of(), "after the step");
             client.publish("", client.name("postponed"), Map.of("key", "b"), "b/1");
@@ -38,7 +38,7 @@ public final class ClockWorkload {
     }
 
     /** Returns what clients observe. This consumes the messages, and ends the postponement. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
         return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             seen.put("not expired", client.take("expiring", 1).toString());
             seen.put("while a key is postponed", client.take("postponed", 1).toString());

@@ -22,7 +22,7 @@ public final class InterventionWorkload {
 
     private InterventionWorkload() {}
 
-    public static void fill(List<Endpoint> nodes) throws Exception {
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
         WorkloadChannel.createVhost(nodes.get(0), VHOST);
         WorkloadChannel.forEachType(nodes, VHOST, client -> {
             skipRunningDelivery(client);
@@ -33,7 +33,7 @@ public final class InterventionWorkload {
     }
 
     /** Returns what clients observe. This consumes the messages. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
         return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             seen.put("after the skip", client.take("skipped", 1).toString());
 
@@ -95,7 +95,7 @@ public final class InterventionWorkload {
         keepOnly(export, "bindings", "source", ring);
         keepOnly(export, "rings", "exchange", ring);
         keepOnly(export, "queues", "name", client.name("bound"));
-        export.withObject("/exchanges/0/arguments").setAll(Endpoint.JSON.<ObjectNode>valueToTree(SEED));
+        export.withObject("/exchanges/0/arguments").setAll(NodeEndpoint.JSON.<ObjectNode>valueToTree(SEED));
         client.channel().exchangeDelete(ring);
         client.node().require("POST", "definitions/" + VHOST, export.toString());
     }

@@ -21,7 +21,7 @@ public final class LastingTransferWorkload {
 
     private LastingTransferWorkload() {}
 
-    public static void fill(List<Endpoint> nodes) throws Exception {
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
         WorkloadChannel.createVhost(nodes.get(0), VHOST);
         WorkloadChannel.forEachType(nodes, VHOST, client -> {
             finishRetirement(client);
@@ -30,7 +30,7 @@ public final class LastingTransferWorkload {
     }
 
     /** Returns what clients observe. This gives the shovels a destination, and consumes their messages. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
         return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             seen.set("stranded", ((ObjectNode) awaitStranded(client)).retain("queue", "messages"));
 

@@ -16,7 +16,7 @@ class ListComparisonTest {
 
     private ReleasedList list(String subject, String json) throws IOException {
         return new ReleasedList(folder.resolve("list.txt"))
-                .addFields(subject, Endpoint.JSON.readTree(json.replace('\'', '"')));
+                .addFields(subject, NodeEndpoint.JSON.readTree(json.replace('\'', '"')));
     }
 
     @BeforeEach

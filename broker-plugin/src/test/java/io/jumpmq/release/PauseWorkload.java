@@ -52,7 +52,7 @@ public final class PauseWorkload {
 
     private PauseWorkload() {}
 
-    public static void fill(List<Endpoint> nodes) throws Exception {
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
         WorkloadChannel.createVhost(nodes.get(0), VHOST);
         nodes.get(0).require("PUT", "policies/" + VHOST + "/rate", """
                 {'pattern':'^policy-rate','apply-to':'queues','definition':{'delivery-rate':'1/h','max-length':9}}""");
@@ -72,7 +72,7 @@ public final class PauseWorkload {
     }
 
     /** Returns what clients observe. This consumes the messages, and ends the pauses. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
         return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             for (String source : List.of("", "policy-")) {
                 seen.put(source + "rate", client.take(source + "rate", 1).toString());

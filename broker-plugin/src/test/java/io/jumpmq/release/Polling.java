@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits for conditions. The {@link Recorder} runs without test libraries, and so cannot use Awaitility. */
+/** Waits for conditions. The {@link ReleaseRecorder} runs without test libraries, and so cannot use Awaitility. */
 final class Polling {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration INTERVAL = Duration.ofMillis(20);

@@ -32,7 +32,7 @@ public enum SegmentWorkload {
         this.published = published;
     }
 
-    void fill(Endpoint node) throws Exception {
+    void fill(NodeEndpoint node) throws Exception {
         WorkloadChannel.createUserAndVhost(node, VHOST);
         WorkloadChannel.run(node, VHOST, "classic", client -> {
             client.declare(QUEUE, Map.of());
@@ -46,7 +46,7 @@ public enum SegmentWorkload {
     }
 
     /** Publishes the message that follows the recorded ones. */
-    public void publishNext(Endpoint node) throws Exception {
+    public void publishNext(NodeEndpoint node) throws Exception {
         WorkloadChannel.run(
                 node,
                 VHOST,
@@ -60,7 +60,7 @@ public enum SegmentWorkload {
     }
 
     /** Empties the queue, and returns its messages' numbers. It fails if a body is not whole. */
-    public static List<Integer> takeNumbers(Endpoint node) throws Exception {
+    public static List<Integer> takeNumbers(NodeEndpoint node) throws Exception {
         List<Integer> numbers = new ArrayList<>();
         WorkloadChannel.run(node, VHOST, "classic", client -> {
             for (String body : client.take(QUEUE, 1)) {

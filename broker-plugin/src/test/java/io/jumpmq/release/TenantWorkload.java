@@ -21,7 +21,7 @@ public final class TenantWorkload {
 
     private TenantWorkload() {}
 
-    public static void fill(List<Endpoint> nodes) throws Exception {
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
         WorkloadChannel.createVhost(nodes.get(0), VHOST);
         WorkloadChannel.forEachType(nodes, VHOST, client -> {
             fillByHeader(client);
@@ -30,7 +30,7 @@ public final class TenantWorkload {
     }
 
     /** Returns what clients observe. This consumes the messages, and resumes the paused tenant. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
         return WorkloadChannel.observe(node, VHOST, (client, seen) -> {
             observeByHeader(client, seen.putObject("by header"));
             observeByWord(client, seen.putObject("by word"));

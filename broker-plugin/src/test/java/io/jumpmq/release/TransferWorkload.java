@@ -33,19 +33,19 @@ public final class TransferWorkload {
     private static final int KEYS = 4;
     private static final int BACKLOG = 20;
 
-    private final Endpoint node;
+    private final NodeEndpoint node;
     private final Channel channel;
 
-    private TransferWorkload(Endpoint node, Connection connection) throws IOException {
+    private TransferWorkload(NodeEndpoint node, Connection connection) throws IOException {
         this.node = node;
         this.channel = connection.createChannel();
         channel.confirmSelect();
     }
 
     /** Starts the transfers. The sources are on the first node, and the destinations on the last. */
-    public static void fill(List<Endpoint> nodes) throws Exception {
-        Endpoint first = nodes.get(0);
-        Endpoint last = nodes.get(nodes.size() - 1);
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
+        NodeEndpoint first = nodes.get(0);
+        NodeEndpoint last = nodes.get(nodes.size() - 1);
         defineAccess(first);
         try (Connection toFirst = first.connect(VHOST);
                 Connection toLast = last.connect(VHOST)) {
@@ -67,8 +67,8 @@ public final class TransferWorkload {
      * Removes the length limit, waits until all transfers have finished, and returns what clients observe. This
      * consumes the messages.
      */
-    public static ObjectNode observe(Endpoint node) throws Exception {
-        ObjectNode seen = Endpoint.JSON.createObjectNode();
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
+        ObjectNode seen = NodeEndpoint.JSON.createObjectNode();
         try (Connection connection = node.connect(VHOST)) {
             TransferWorkload workload = new TransferWorkload(node, connection);
             for (String type : TYPES) {
@@ -87,7 +87,7 @@ public final class TransferWorkload {
         return seen;
     }
 
-    private static void defineAccess(Endpoint node) throws Exception {
+    private static void defineAccess(NodeEndpoint node) throws Exception {
         node.require("PUT", "vhosts/" + VHOST, "{}");
         for (String user : List.of("app", "guest")) {
             node.require("PUT", permissions(user), "{'configure':'.*','write':'.*','read':'.*'}");
@@ -121,7 +121,7 @@ public final class TransferWorkload {
     }
 
     private ObjectNode endRetirement(String type) throws Exception {
-        ObjectNode seen = Endpoint.JSON.createObjectNode();
+        ObjectNode seen = NodeEndpoint.JSON.createObjectNode();
         String retired = "retiring-" + type;
         await(
                 "the retirement of " + retired + " ends",
@@ -214,7 +214,7 @@ public final class TransferWorkload {
      * order. A transfer that was interrupted may repeat messages.
      */
     private ObjectNode take(String queue, int count) throws Exception {
-        ObjectNode keys = Endpoint.JSON.createObjectNode();
+        ObjectNode keys = NodeEndpoint.JSON.createObjectNode();
         Set<String> arrived = new HashSet<>();
         await(count + " messages arrive in " + queue, () -> {
             for (GetResponse got = channel.basicGet(queue, true); got != null; got = channel.basicGet(queue, true)) {

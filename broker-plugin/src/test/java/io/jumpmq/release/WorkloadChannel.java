@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** A workload's channel to its virtual host, for queues of one type. The queues' names end with that type. */
-record WorkloadChannel(Endpoint node, String vhost, Channel channel, String type) {
+record WorkloadChannel(NodeEndpoint node, String vhost, Channel channel, String type) {
     interface Step {
         void run(WorkloadChannel client) throws Exception;
     }
@@ -26,29 +26,29 @@ record WorkloadChannel(Endpoint node, String vhost, Channel channel, String type
         void run(WorkloadChannel client, ObjectNode seen) throws Exception;
     }
 
-    /** Creates a virtual host that the users of the {@link Workload} may use. */
-    static void createVhost(Endpoint node, String vhost) throws Exception {
+    /** Creates a virtual host that the users of the {@link ReleaseWorkload} may use. */
+    static void createVhost(NodeEndpoint node, String vhost) throws Exception {
         node.require("PUT", "vhosts/" + vhost, "{}");
         for (String user : List.of("app", "guest")) {
             node.require("PUT", "permissions/" + vhost + "/" + user, "{'configure':'.*','write':'.*','read':'.*'}");
         }
     }
 
-    /** As {@link #createVhost}, on a node without the {@link Workload}. */
-    static void createUserAndVhost(Endpoint node, String vhost) throws Exception {
+    /** As {@link #createVhost}, on a node without the {@link ReleaseWorkload}. */
+    static void createUserAndVhost(NodeEndpoint node, String vhost) throws Exception {
         node.require("PUT", "users/app", "{'password':'secret','tags':''}");
         createVhost(node, vhost);
     }
 
     /** Runs a step for classic queues on the first node, and for quorum queues on the last. */
-    static void forEachType(List<Endpoint> nodes, String vhost, Step step) throws Exception {
+    static void forEachType(List<NodeEndpoint> nodes, String vhost, Step step) throws Exception {
         for (String type : List.of("classic", "quorum")) {
             run(nodes.get(type.equals("classic") ? 0 : nodes.size() - 1), vhost, type, step);
         }
     }
 
     /** Runs a step for queues of one type, on a connection of its own. */
-    static void run(Endpoint node, String vhost, String type, Step step) throws Exception {
+    static void run(NodeEndpoint node, String vhost, String type, Step step) throws Exception {
         try (Connection connection = node.connect(vhost)) {
             Channel channel = connection.createChannel();
             channel.confirmSelect();
@@ -57,8 +57,8 @@ record WorkloadChannel(Endpoint node, String vhost, Channel channel, String type
     }
 
     /** Returns a document with one observation for each type of queue. */
-    static ObjectNode observe(Endpoint node, String vhost, Observation observation) throws Exception {
-        ObjectNode all = Endpoint.JSON.createObjectNode();
+    static ObjectNode observe(NodeEndpoint node, String vhost, Observation observation) throws Exception {
+        ObjectNode all = NodeEndpoint.JSON.createObjectNode();
         forEachType(List.of(node), vhost, client -> observation.run(client, all.putObject(client.type())));
         return all;
     }

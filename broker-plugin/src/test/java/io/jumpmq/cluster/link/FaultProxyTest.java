@@ -29,8 +29,8 @@ class FaultProxyTest {
                 int port = proxy.address().getPort();
                 nodes.members.put(
                         target.self.node(), new Member(target.self.node(), "n1", here.getHostAddress(), port, "1.0"));
-                Listener cut = open(nodes.start(2, 0, "secret", null), target);
-                Listener other = open(nodes.start(3, 0, "secret", null), target);
+                LaneEventQueue cut = open(nodes.start(2, 0, "secret", null), target);
+                LaneEventQueue other = open(nodes.start(3, 0, "secret", null), target);
                 cut.expect("loop-0");
                 other.expect("loop-0");
                 proxy.cut("n2");
@@ -50,15 +50,15 @@ class FaultProxyTest {
     }
 
     /** A lane that is opened again whenever it is lost. */
-    private static Listener open(Node from, Node target) {
-        Listener lasting = new Listener() {
+    private static LaneEventQueue open(Node from, Node target) {
+        LaneEventQueue lasting = new LaneEventQueue() {
             @Override
             public void closed(String reason) {
                 super.closed(reason);
                 open(this);
             }
 
-            private void open(Listener handler) {
+            private void open(LaneEventQueue handler) {
                 from.links.open(
                         target.self.node(),
                         Service.QUEUES,

@@ -98,7 +98,7 @@ final class LinkConversation {
         final ByteBuf sent = Unpooled.buffer();
         final ByteBuf unread = Unpooled.buffer();
         final Deque<Runnable> deferred = new ArrayDeque<>();
-        final List<Recorder> accepted = new ArrayList<>();
+        final List<LaneRecorder> accepted = new ArrayList<>();
         LivePeers peers = new LivePeers(node -> {});
 
         @Nullable LinkMachine machine;
@@ -132,8 +132,8 @@ final class LinkConversation {
             }
         }
 
-        Recorder open() {
-            Recorder recorder = new Recorder();
+        LaneRecorder open() {
+            LaneRecorder recorder = new LaneRecorder();
             Objects.requireNonNull(link).open(recorder);
             return recorder;
         }
@@ -181,7 +181,7 @@ final class LinkConversation {
 
         @Override
         public LaneHandler accept(NodeIdentity peer) {
-            Recorder recorder = new Recorder();
+            LaneRecorder recorder = new LaneRecorder();
             accepted.add(recorder);
             return recorder;
         }

@@ -20,14 +20,14 @@ class LinkMachineTest {
     void lanesCarryTheirMessagesInOrder() {
         for (long seed = 0; seed < SEEDS; seed++) {
             LinkConversation link = LinkConversation.open(seed);
-            List<Recorder> near = List.of(link.caller.open(), link.caller.open(), link.caller.open());
+            List<LaneRecorder> near = List.of(link.caller.open(), link.caller.open(), link.caller.open());
             link.run();
             List<List<String>> sent = new ArrayList<>();
             near.forEach(lane -> sent.add(new ArrayList<>(List.of("opened"))));
             for (int i = 0; i < 100; i++) {
                 int lane = link.random.nextInt(near.size());
                 String text = ("message " + i + ";").repeat(1 + link.random.nextInt(i == 50 ? 10_000 : 10));
-                near.get(lane).lane().send(Recorder.text(text));
+                near.get(lane).lane().send(LaneRecorder.text(text));
                 sent.get(lane).add(text);
                 for (int steps = link.random.nextInt(4); steps > 0; steps--) {
                     link.step();
@@ -44,12 +44,12 @@ class LinkMachineTest {
 
     @Test
     void aBadRecordClosesOnlyItsLane() {
-        Recorder one = open.caller.open();
-        Recorder other = open.caller.open();
+        LaneRecorder one = open.caller.open();
+        LaneRecorder other = open.caller.open();
         open.run();
-        one.lane().send(Recorder.text("bad"));
-        one.lane().send(Recorder.text("not read any more"));
-        other.lane().send(Recorder.text("good"));
+        one.lane().send(LaneRecorder.text("bad"));
+        one.lane().send(LaneRecorder.text("not read any more"));
+        other.lane().send(LaneRecorder.text("good"));
         open.run();
         assertThat(open.called.accepted.get(0).told)
                 .hasSize(2)
@@ -64,7 +64,7 @@ class LinkMachineTest {
 
     @Test
     void aBadFrameEndsTheConnectionAndAllItsLanes() {
-        Recorder lane = open.caller.open();
+        LaneRecorder lane = open.caller.open();
         open.run();
         open.caller.sent.writeInt(5).writeByte(FrameType.MESSAGE.code()).writeInt(99);
         open.run();
@@ -75,15 +75,15 @@ class LinkMachineTest {
 
     @Test
     void framesOfLaterVersionsAreIgnoredAndCounted() {
-        Recorder near = open.caller.open();
+        LaneRecorder near = open.caller.open();
         open.run();
         open.caller.sent.writeInt(3).writeByte(FrameType.MIN_OPTIONAL + 5).writeShort(1);
-        near.lane().extend(Recorder.KNOWN_EXTENSION, Recorder.text("known"));
-        near.lane().extend(8, Recorder.text("unknown"));
+        near.lane().extend(LaneRecorder.KNOWN_EXTENSION, LaneRecorder.text("known"));
+        near.lane().extend(8, LaneRecorder.text("unknown"));
         open.run();
-        near.lane().extend(8, Recorder.text("not even sent"));
+        near.lane().extend(8, LaneRecorder.text("not even sent"));
         assertThat(open.caller.sent.isReadable()).isFalse();
-        near.lane().extend(Recorder.KNOWN_EXTENSION, Recorder.text("again"));
+        near.lane().extend(LaneRecorder.KNOWN_EXTENSION, LaneRecorder.text("again"));
         open.run();
         assertThat(open.called.accepted.get(0).told).containsExactly("opened", "+known", "+again");
         assertThat(open.called.ignored).isEqualTo(2);
@@ -91,13 +91,13 @@ class LinkMachineTest {
 
     @Test
     void closingALaneLeavesTheOthersOpen() {
-        Recorder near = open.caller.open();
-        Recorder other = open.caller.open();
+        LaneRecorder near = open.caller.open();
+        LaneRecorder other = open.caller.open();
         open.run();
-        near.lane().send(Recorder.text("last"));
+        near.lane().send(LaneRecorder.text("last"));
         near.lane().close("enough");
-        near.lane().send(Recorder.text("too late"));
-        open.called.accepted.get(0).lane().send(Recorder.text("crosses the end"));
+        near.lane().send(LaneRecorder.text("too late"));
+        open.called.accepted.get(0).lane().send(LaneRecorder.text("crosses the end"));
         open.run();
         assertThat(near.told).containsExactly("opened", "closed: enough");
         assertThat(open.called.accepted.get(0).told).containsExactly("opened", "last", "closed: enough");
@@ -118,7 +118,7 @@ class LinkMachineTest {
 
     @Test
     void thePeersSilenceClosesALinkButALocalPauseDoesNot() {
-        Recorder near = open.caller.open();
+        LaneRecorder near = open.caller.open();
         open.pass(60);
         assertThat(near.told).as("heartbeats keep it open").containsExactly("opened");
         open.nowMillis += 60_000; // This simulates a stopped process.
@@ -137,7 +137,7 @@ class LinkMachineTest {
 
     @Test
     void aConnectionWithoutLanesIsClosed() {
-        Recorder near = open.caller.open();
+        LaneRecorder near = open.caller.open();
         open.run();
         near.lane().close("done");
         open.pass(25);
@@ -149,12 +149,12 @@ class LinkMachineTest {
 
     @Test
     void aPeerThatDoesNotReadIsDisconnected() {
-        Recorder near = open.caller.open();
+        LaneRecorder near = open.caller.open();
         open.run();
         open.caller.isStuck = true;
-        near.lane().send(Recorder.text("no room for this"));
+        near.lane().send(LaneRecorder.text("no room for this"));
         open.caller.isStuck = false;
-        near.lane().send(Recorder.text("nor for what follows"));
+        near.lane().send(LaneRecorder.text("nor for what follows"));
         open.pass(1);
         assertThat(open.called.accepted.get(0).told)
                 .hasSize(2)
@@ -169,7 +169,7 @@ class LinkMachineTest {
     void aCutAtAnyByteOnlyClosesTheLink() {
         for (int cut = 0, length = Integer.MAX_VALUE; cut < length; cut++) {
             LinkConversation link = new LinkConversation(cut);
-            Recorder near = new Recorder();
+            LaneRecorder near = new LaneRecorder();
             link.begin(link.of(LinkConversation.ONE, "s"), link.of(LinkConversation.TWO, "s"), Service.QUEUES, null);
             int left = cut;
             boolean hasAsked = false;

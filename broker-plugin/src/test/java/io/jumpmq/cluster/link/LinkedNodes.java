@@ -93,7 +93,7 @@ final class LinkedNodes implements AutoCloseable {
         @Override
         public void opened(Lane opened) {
             lane = opened;
-            opened.send(Recorder.text(
+            opened.send(LaneRecorder.text(
                     loop + " on " + Thread.currentThread().getName().replaceAll("-\\d+-", " ")));
         }
 

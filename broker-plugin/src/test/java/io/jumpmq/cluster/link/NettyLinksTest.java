@@ -42,12 +42,12 @@ class NettyLinksTest {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
         for (int there = 0; there < LinkedNodes.LOOPS; there++) {
-            Listener near = new Listener();
+            LaneEventQueue near = new LaneEventQueue();
             one.links.open(
                     other.self.node(), Service.QUEUES, there, one.loops.loops().get(1), near);
             near.expect("loop-" + there + " on jumpmq-loop " + (there + 1));
         }
-        Listener near = new Listener();
+        LaneEventQueue near = new LaneEventQueue();
         one.links.open(other.self.node(), Service.CONSENSUS, 0, one.loops.catalogLoop(), near);
         near.expect("loop-2 on jumpmq-catalog 1");
     }
@@ -56,9 +56,9 @@ class NettyLinksTest {
     void aBusyLoopThatCallsKeepAliveSendsItsMessagesBeforeItsTurnEnds() throws Exception {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
-        Listener far = new Listener();
+        LaneEventQueue far = new LaneEventQueue();
         other.links.serve(Service.CONSENSUS, new LaneAcceptor(other.loops.loops(), (peer, on) -> far));
-        Listener near = new Listener();
+        LaneEventQueue near = new LaneEventQueue();
         Loop busy = one.loops.catalogLoop();
         one.links.open(other.self.node(), Service.CONSENSUS, 0, busy, near);
         near.expect("opened");
@@ -66,7 +66,7 @@ class NettyLinksTest {
         CompletableFuture<Void> arrived = new CompletableFuture<>();
         busy.submit(
                 turnEnd -> {
-                    near.lane.send(Recorder.text("still here"));
+                    near.lane.send(LaneRecorder.text("still here"));
                     one.links.keepAlive(busy);
                     turnEnd.join();
                 },
@@ -82,7 +82,7 @@ class NettyLinksTest {
     void aNodeWithoutMembersConnectsByAddress() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
-        Listener near = new Listener();
+        LaneEventQueue near = new LaneEventQueue();
         one.links.open("localhost", other.port(), one.loops.catalogLoop(), near);
         near.expect("loop-0");
         Lane lane = near.lane;
@@ -96,12 +96,12 @@ class NettyLinksTest {
         TestCertificate signed = TestCertificate.of(directory, "node", 10).signedBy(authority, "localhost");
         Node one = nodes.start(1, 0, null, tls(signed, authority));
         Node other = nodes.start(2, 0, null, tls(signed, authority));
-        Listener near = new Listener();
+        LaneEventQueue near = new LaneEventQueue();
         one.links.open(other.self.node(), Service.QUEUES, 1, one.loops.loops().get(0), near);
         near.expect("loop-1");
 
         Node stranger = nodes.start(3, 0, null, tls(TestCertificate.of(directory, "stranger", 10), authority));
-        Listener refused = new Listener();
+        LaneEventQueue refused = new LaneEventQueue();
         stranger.links.open(
                 other.self.node(), Service.QUEUES, 0, stranger.loops.loops().get(0), refused);
         refused.expect("closed: ");
@@ -142,7 +142,7 @@ class NettyLinksTest {
     void aWrongSecretIsReportedToTheLanesOpener() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "another", null);
-        Listener near = new Listener();
+        LaneEventQueue near = new LaneEventQueue();
         one.links.open(other.self.node(), Service.QUEUES, 0, one.loops.loops().get(0), near);
         near.expect("different cluster secrets");
     }
@@ -153,7 +153,7 @@ class NettyLinksTest {
         Node other = nodes.start(2, 0, "secret", null);
         NodeId peer = other.self.node();
         Member address = nodes.members.remove(peer);
-        Listener near = new Listener() {
+        LaneEventQueue near = new LaneEventQueue() {
             @Override
             public void expected() {
                 nodes.members.put(peer, address);
@@ -176,7 +176,7 @@ class NettyLinksTest {
                     Service.MEMBERS,
                     calls.getAndIncrement(),
                     other.loops.catalogLoop(),
-                    new Listener());
+                    new LaneEventQueue());
             return near.told.contains("opened");
         });
     }
@@ -185,7 +185,7 @@ class NettyLinksTest {
     void aPeerThatKeepsRetryingFindsANodeThatReturns() throws IOException {
         Node one = nodes.start(1, 0, "secret", null);
         Node other = nodes.start(2, 0, "secret", null);
-        Listener near = new Listener() {
+        LaneEventQueue near = new LaneEventQueue() {
             @Override
             public void closed(String reason) {
                 super.closed(reason);
@@ -213,7 +213,7 @@ class NettyLinksTest {
         // The other end echoes without backpressure, so the messages in flight must stay below a link's limit of unsent
         // bytes.
         int window = 90;
-        class Flood extends Listener {
+        class Flood extends LaneEventQueue {
             int sent;
             final AtomicInteger received = new AtomicInteger();
             volatile long mostUnsent;

@@ -17,7 +17,7 @@ class OutgoingTest {
     private int forgotten;
     private final Outgoing outgoing = new Outgoing(
             node.loops().get(0), caller -> dials++, new Backoff(new SplittableRandom(1)), () -> forgotten++);
-    private final Listener handler = new Listener() {
+    private final LaneEventQueue handler = new LaneEventQueue() {
         @Override
         public void expected() {
             told.add("expected");

@@ -33,7 +33,7 @@ class RpcTest {
     private final Loop loop = new Loop(0, new SimulatedLinksTest.OnActor(simulation.actor()));
     private final Rpc client = new Rpc(links.join(0, new Incarnation(NodeId.of(0, 1), 1)), loop);
     private final Links server = links.join(1, SERVER);
-    private final Recorder raw = new Recorder();
+    private final LaneRecorder raw = new LaneRecorder();
 
     private CompletableFuture<byte[]> call(Subject subject, byte[] request) {
         CompletableFuture<byte[]> response = client.call(SERVER.node(), subject, request);
@@ -58,8 +58,8 @@ class RpcTest {
         CompletableFuture<byte[]> response = call(subject, new byte[] {'q'});
         assertThat(raw.told).containsExactly("opened", "\1" + (char) code + "q");
 
-        raw.lane().send(Recorder.text("\0a"));
-        raw.lane().send(Recorder.text("\1b"));
+        raw.lane().send(LaneRecorder.text("\0a"));
+        raw.lane().send(LaneRecorder.text("\1b"));
         pass(1);
         assertThat(response.getNow(null)).containsExactly('a', 'b');
         assertThat(links.open()).isZero();
@@ -114,8 +114,8 @@ class RpcTest {
     @Test
     void sizeLimitCountsAllFragments() {
         Fragments fragments = new Fragments(3);
-        assertThat(fragments.receive(Recorder.text("\0ab"))).isNull();
-        assertThatThrownBy(() -> fragments.receive(Recorder.text("\1cd"))).hasMessage("message too large");
+        assertThat(fragments.receive(LaneRecorder.text("\0ab"))).isNull();
+        assertThatThrownBy(() -> fragments.receive(LaneRecorder.text("\1cd"))).hasMessage("message too large");
     }
 
     @Test

@@ -23,8 +23,8 @@ class SimulatedLinksTest {
     private final Incarnation one = new Incarnation(NodeId.of(0, 1), 1);
     private final Incarnation other = new Incarnation(NodeId.of(0, 2), 1);
     private final Loop loop = new Loop(0, new OnActor(simulation.actor()));
-    private final Recorder near = new Recorder();
-    private final Recorder far = new Recorder();
+    private final LaneRecorder near = new LaneRecorder();
+    private final LaneRecorder far = new LaneRecorder();
     private Links here = links.join(0, one);
 
     record OnActor(Simulation.Actor actor) implements LoopThread {
@@ -68,10 +68,10 @@ class SimulatedLinksTest {
     @Test
     void messagesArriveInOrderUntilOneEndCloses() {
         open();
-        near.lane().send(Recorder.text("a"));
-        near.lane().send(Recorder.text("b"));
+        near.lane().send(LaneRecorder.text("a"));
+        near.lane().send(LaneRecorder.text("b"));
         near.lane().close("enough");
-        near.lane().send(Recorder.text("c"));
+        near.lane().send(LaneRecorder.text("c"));
         pass(1);
         assertThat(far.told).containsExactly("opened", "a", "b", "closed: enough");
         assertThat(near.told).containsExactly("opened", "closed: enough");
@@ -81,8 +81,8 @@ class SimulatedLinksTest {
     @Test
     void aHandlersExceptionClosesTheLaneAtBothEnds() {
         open();
-        near.lane().send(Recorder.text("bad"));
-        near.lane().send(Recorder.text("never read"));
+        near.lane().send(LaneRecorder.text("bad"));
+        near.lane().send(LaneRecorder.text("never read"));
         pass(1);
         assertThat(far.told).hasSize(2).last().asString().contains("cannot be read");
         assertThat(near.told).hasSize(2).last().asString().contains("cannot be read");
@@ -92,7 +92,7 @@ class SimulatedLinksTest {
     void aCutIsDetectedByTheSilenceTimeout() {
         open();
         network.cut(0, 1);
-        near.lane().send(Recorder.text("held"));
+        near.lane().send(LaneRecorder.text("held"));
         pass(4);
         assertThat(near.told).containsExactly("opened");
         pass(3);

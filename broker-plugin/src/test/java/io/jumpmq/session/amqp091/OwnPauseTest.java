@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
-import io.jumpmq.amqp.Opening;
+import io.jumpmq.amqp.OpeningFrames;
 import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
@@ -27,7 +27,7 @@ class OwnPauseTest {
     private static SteppedClient connect(SteppedBroker broker) {
         SteppedClient client = broker.connect(ConnectionSettings.DEFAULT);
         tell(client, out -> {
-            Opening.write(out, 10, HEARTBEAT_SECONDS);
+            OpeningFrames.write(out, 10, HEARTBEAT_SECONDS);
             FrameWriter.method(
                     out, 1, new Method.QueueDeclare("q", false, false, false, false, false, FieldTable.EMPTY));
         });

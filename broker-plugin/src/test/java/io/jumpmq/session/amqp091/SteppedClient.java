@@ -1,7 +1,7 @@
 package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.FrameReader;
-import io.jumpmq.amqp.Opening;
+import io.jumpmq.amqp.OpeningFrames;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Peer;
 import io.jumpmq.session.Connection;
@@ -61,7 +61,7 @@ final class SteppedClient implements ConnectionOutput, ConnectionListener {
 
     static ByteBuf opening(int heartbeatSeconds) {
         ByteBuf out = Unpooled.buffer();
-        Opening.write(out, 10, heartbeatSeconds);
+        OpeningFrames.write(out, 10, heartbeatSeconds);
         return out;
     }
 

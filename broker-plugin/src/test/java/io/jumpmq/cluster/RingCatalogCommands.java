@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.function.ToIntFunction;
 
 /** Commands for the ring of {@link RingClient}, and for the exchanges around it. */
-final class RingCommands {
-    private RingCommands() {}
+final class RingCatalogCommands {
+    private RingCatalogCommands() {}
 
     static Command declareRing(SimulatedNode node, long timeoutMillis) {
         FieldTable arguments = FieldTable.of(Map.of("x-ordered", true, "x-ordered-timeout", timeoutMillis));

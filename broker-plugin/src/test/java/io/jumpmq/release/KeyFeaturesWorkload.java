@@ -24,7 +24,7 @@ import java.util.Map;
  * It covers classic and quorum queues with deduplication ids, paused keys, an unfinished ring wait, and buckets that
  * load balancing has moved.
  */
-public final class KeyedWorkload {
+public final class KeyFeaturesWorkload {
     static final String VHOST = "keyed";
 
     private static final List<String> TYPES = List.of("classic", "quorum");
@@ -39,14 +39,14 @@ public final class KeyedWorkload {
     private static final long TEN_YEARS = Duration.ofDays(3_650).toMillis();
 
     private interface Step {
-        void run(KeyedWorkload workload) throws Exception;
+        void run(KeyFeaturesWorkload workload) throws Exception;
     }
 
-    private final Endpoint node;
+    private final NodeEndpoint node;
     private final Channel channel;
     private final String type;
 
-    private KeyedWorkload(Endpoint node, Connection connection, String type) throws IOException {
+    private KeyFeaturesWorkload(NodeEndpoint node, Connection connection, String type) throws IOException {
         this.node = node;
         this.type = type;
         this.channel = connection.createChannel();
@@ -57,7 +57,7 @@ public final class KeyedWorkload {
      * Stores deduplication ids, paused keys and unfinished ring waits. The classic queues are on the first node, and
      * the last node leads the quorum queues.
      */
-    public static void fill(List<Endpoint> nodes) throws Exception {
+    public static void fill(List<NodeEndpoint> nodes) throws Exception {
         nodes.get(0).require("PUT", "vhosts/" + VHOST, "{}");
         for (String user : List.of("app", "guest")) {
             nodes.get(0)
@@ -74,22 +74,22 @@ public final class KeyedWorkload {
      * Adds elastic queues whose buckets load balancing has moved. That takes several of the balancer's five-second
      * measurements.
      */
-    static void balance(List<Endpoint> nodes) throws Exception {
-        forEachType(nodes, KeyedWorkload::moveBuckets);
+    static void balance(List<NodeEndpoint> nodes) throws Exception {
+        forEachType(nodes, KeyFeaturesWorkload::moveBuckets);
     }
 
-    private static void forEachType(List<Endpoint> nodes, Step step) throws Exception {
+    private static void forEachType(List<NodeEndpoint> nodes, Step step) throws Exception {
         for (String type : TYPES) {
-            Endpoint node = nodes.get(type.equals("classic") ? 0 : nodes.size() - 1);
+            NodeEndpoint node = nodes.get(type.equals("classic") ? 0 : nodes.size() - 1);
             try (Connection connection = node.connect(VHOST)) {
-                step.run(new KeyedWorkload(node, connection, type));
+                step.run(new KeyFeaturesWorkload(node, connection, type));
             }
         }
     }
 
     /** Returns what clients observe. This consumes the messages, resumes the paused keys and ends the ring waits. */
-    public static ObjectNode observe(Endpoint node) throws Exception {
-        ObjectNode all = Endpoint.JSON.createObjectNode();
+    public static ObjectNode observe(NodeEndpoint node) throws Exception {
+        ObjectNode all = NodeEndpoint.JSON.createObjectNode();
         forEachType(List.of(node), workload -> {
             ObjectNode seen = all.putObject(workload.type);
             seen.set("after resending all ids", workload.resendIds());
@@ -140,7 +140,7 @@ public final class KeyedWorkload {
     }
 
     private ObjectNode endPauses() throws Exception {
-        ObjectNode seen = Endpoint.JSON.createObjectNode();
+        ObjectNode seen = NodeEndpoint.JSON.createObjectNode();
         seen.set("delivered while paused", takeAll("pauses"));
         seen.putArray("stuck").addAll(stuckKeys());
         for (String key : PAUSED_KEYS) {
@@ -174,7 +174,7 @@ public final class KeyedWorkload {
     }
 
     private ObjectNode endWait() throws Exception {
-        ObjectNode seen = Endpoint.JSON.createObjectNode();
+        ObjectNode seen = NodeEndpoint.JSON.createObjectNode();
         String ring = "rings/" + VHOST + "/" + name("ring");
         ArrayNode waits = seen.putArray("waits");
         node.get(ring)
@@ -217,7 +217,7 @@ public final class KeyedWorkload {
     }
 
     private ObjectNode owners() throws Exception {
-        ObjectNode owners = Endpoint.JSON.createObjectNode();
+        ObjectNode owners = NodeEndpoint.JSON.createObjectNode();
         for (int i = 0; i < KEYS; i++) {
             owners.set(
                     "key-" + i,
@@ -252,7 +252,7 @@ public final class KeyedWorkload {
     }
 
     private ArrayNode takeAll(String queue) throws IOException {
-        ArrayNode bodies = Endpoint.JSON.createArrayNode();
+        ArrayNode bodies = NodeEndpoint.JSON.createArrayNode();
         for (GetResponse got = channel.basicGet(name(queue), true);
                 got != null;
                 got = channel.basicGet(name(queue), true)) {

@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** Removes directories that a test no longer needs. */
-public final class Directories {
-    private Directories() {}
+public final class DirectoryTrees {
+    private DirectoryTrees() {}
 
     /** Deletes a directory with everything in it. */
     public static void delete(Path directory) throws IOException {

@@ -6,8 +6,8 @@ import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 
 /** The frames with which a client opens a connection, without waiting for answers. */
-public final class Opening {
-    private Opening() {}
+public final class OpeningFrames {
+    private OpeningFrames() {}
 
     /** Writes the frames that log in as guest, open the virtual host {@code /}, and open channel 1. */
     public static void write(ByteBuf out, int channelMax, int heartbeatSeconds) {

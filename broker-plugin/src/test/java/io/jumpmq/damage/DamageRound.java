@@ -8,7 +8,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.damage.Promise.Outcome;
 import io.jumpmq.store.StoreSettings.OnDamage;
-import io.jumpmq.testing.Directories;
+import io.jumpmq.testing.DirectoryTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** One test round: damages a copy of an intact directory in one place, and runs all checks that must then hold. */
-final class Round {
+final class DamageRound {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int FILLER_BYTES = 1 << 20;
     private static final int FILLERS = 10;
@@ -48,7 +48,7 @@ final class Round {
     private final boolean isShortOfMemory;
     private Outcome outcome = Outcome.REFUSED;
 
-    Round(Base base, Path directory, SplittableRandom random) throws IOException {
+    DamageRound(Base base, Path directory, SplittableRandom random) throws IOException {
         this.base = base;
         this.directory = directory;
         this.random = random;
@@ -90,23 +90,23 @@ final class Round {
         expectUnchanged("a check");
         try {
             ServedBroker broker = start(launcher);
-            Contents served;
+            ServedContents served;
             try (broker) {
-                served = Contents.of(broker);
+                served = ServedContents.of(broker);
                 judge(served, verdict);
                 // The checks have left their requeued messages in memory. An embedded broker that is short of memory
                 // would therefore block the publisher that fills segments for ever, so compaction is not tested with
                 // one.
                 if (random.nextInt(4) == 0 && (launcher || !isShortOfMemory)) {
                     compact(broker);
-                    expectSame(served, Contents.of(broker), "compaction");
+                    expectSame(served, ServedContents.of(broker), "compaction");
                 }
                 expectAlive(broker);
                 if (random.nextBoolean()) {
                     Path killed = directory.resolveSibling(directory.getFileName() + "-killed");
                     Base.copyAtRest(directory, killed); // The copy has the files as a kill would leave them.
                     again(killed, served, "a kill");
-                    Directories.delete(killed);
+                    DirectoryTrees.delete(killed);
                 }
             }
             if (random.nextBoolean()) {
@@ -216,7 +216,7 @@ final class Round {
     }
 
     /** Checks a broker that has started: every message is served, or reported as damaged, or was never confirmed. */
-    private void judge(Contents served, Verdict verdict) throws IOException {
+    private void judge(ServedContents served, Verdict verdict) throws IOException {
         outcome = served.setAside().isEmpty() ? Outcome.SERVED : Outcome.SET_ASIDE;
         served.faults().forEach(this::wrong);
         if (!verdict.starts()) {
@@ -274,7 +274,7 @@ final class Round {
         return names;
     }
 
-    private void expectOrder(Contents served) {
+    private void expectOrder(ServedContents served) {
         served.queues().forEach((queue, names) -> {
             List<String> before = new ArrayList<>(base.whole().queues().getOrDefault(queue, List.of()));
             List<String> now = new ArrayList<>(names);
@@ -292,13 +292,13 @@ final class Round {
         base.log()
                 .liveBefore(Long.MAX_VALUE)
                 .forEach((key, live) -> byPlace.put(
-                        Contents.place(queues.getOrDefault(key.queue(), "?"), key.position()), live.name()));
+                        ServedContents.place(queues.getOrDefault(key.queue(), "?"), key.position()), live.name()));
         Set<String> names = new TreeSet<>();
         places.forEach(place -> names.add(byPlace.getOrDefault(place, "nothing at " + place)));
         return names;
     }
 
-    private static String difference(Contents before, Contents now) {
+    private static String difference(ServedContents before, ServedContents now) {
         Set<String> gone = new TreeSet<>(before.topology());
         gone.removeAll(now.topology());
         Set<String> more = new TreeSet<>(now.topology());
@@ -338,7 +338,7 @@ final class Round {
         }
     }
 
-    private void expectSame(Contents before, Contents now, String after) {
+    private void expectSame(ServedContents before, ServedContents now, String after) {
         if (!now.queues().equals(before.queues())
                 || !now.setAside().equals(before.setAside())
                 || now.healthy() != before.healthy()
@@ -355,9 +355,9 @@ final class Round {
         }
     }
 
-    private void again(Path again, Contents served, String after) throws Exception {
+    private void again(Path again, ServedContents served, String after) throws Exception {
         try (ServedBroker broker = ServedBroker.embedded(again, 64 << 20)) {
-            expectSame(served, Contents.of(broker), after);
+            expectSame(served, ServedContents.of(broker), after);
             expectAlive(broker);
         } catch (ServedBroker.RefusedException e) {
             wrong("A CRASH LOOP: it started, and after " + after + " it is refused: " + e.getMessage());
@@ -365,10 +365,10 @@ final class Round {
     }
 
     /** With {@code on_damage = stop}, a queue delivers only the messages in front of its damaged one. */
-    private void stopThere(Contents served) throws Exception {
+    private void stopThere(ServedContents served) throws Exception {
         Set<String> damaged = names(served.setAside());
         try (ServedBroker broker = ServedBroker.embedded(directory, 64 << 20, OnDamage.STOP)) {
-            Contents stopped = Contents.of(broker);
+            ServedContents stopped = ServedContents.of(broker);
             served.queues().forEach((queue, names) -> {
                 List<String> whole = base.whole().queues().getOrDefault(queue, List.of());
                 List<String> front = whole.stream()
@@ -388,7 +388,7 @@ final class Round {
     }
 
     /** Purging or deleting a queue removes its quarantined messages, and the store is healthy again. */
-    private void forget(Contents served) throws Exception {
+    private void forget(ServedContents served) throws Exception {
         Set<String> purged = new TreeSet<>();
         served.setAside().forEach(place -> purged.add(place.substring(0, place.indexOf('@'))));
         try (ServedBroker broker = ServedBroker.embedded(directory, 64 << 20)) {
@@ -400,7 +400,7 @@ final class Round {
                     wrong("a purge is answered by " + answer.status());
                 }
             }
-            Contents rest = Contents.of(broker);
+            ServedContents rest = ServedContents.of(broker);
             expectAlive(broker);
             Map<String, List<String>> expected = new TreeMap<>(served.queues());
             expected.keySet().removeAll(purged);
@@ -438,7 +438,7 @@ final class Round {
                 // This restores the permissions, as an operator would.
                 broker.ask("PUT", "permissions/%2f/guest", "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}");
             }
-            Contents repaired = Contents.of(broker);
+            ServedContents repaired = ServedContents.of(broker);
             repaired.faults().forEach(fault -> wrong("after a repair: " + fault));
             expectAlive(broker);
             expectNamed(repaired, repair.out());
@@ -449,13 +449,13 @@ final class Round {
         again(directory, contentsOf(), "a repair and a stop");
     }
 
-    private Contents contentsOf() throws Exception {
+    private ServedContents contentsOf() throws Exception {
         try (ServedBroker broker = ServedBroker.embedded(directory, 64 << 20)) {
-            return Contents.of(broker);
+            return ServedContents.of(broker);
         }
     }
 
-    private void expectNamed(Contents repaired, String said) {
+    private void expectNamed(ServedContents repaired, String said) {
         Map<Long, String> queues = base.queueNames();
         Set<String> there = repaired.messages();
         Set<String> unnamed = new TreeSet<>();

@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Reads back, as a client would, what a {@link Workload} has stored. */
-public final class Contents {
+/** Reads back, as a client would, what a {@link ReleaseWorkload} has stored. */
+public final class WorkloadContents {
     private static final int LONGEST_SHOWN_BODY = 64;
 
     /** The headers that are added at each delivery, and so are not part of the stored message. */
@@ -30,18 +30,18 @@ public final class Contents {
     private static final List<String> IDENTIFYING_FIELDS =
             List.of("vhost", "name", "user", "source", "destination", "routing_key");
 
-    private Contents() {}
+    private WorkloadContents() {}
 
     /**
      * The definitions, each ring with its buckets and the destinations of some keys, and the queues' leaders in a
      * cluster.
      */
-    public static ObjectNode catalog(Endpoint node, boolean clustered) throws Exception {
+    public static ObjectNode catalog(NodeEndpoint node, boolean clustered) throws Exception {
         ObjectNode catalog = (ObjectNode) node.get("definitions");
         catalog.retain("users", "vhosts", "permissions", "policies", "parameters", "queues", "exchanges", "bindings");
         catalog.forEach(section -> sort((ArrayNode) section));
         catalog.set("operator-policies", node.get("operator-policies"));
-        for (String name : Workload.RINGS) {
+        for (String name : ReleaseWorkload.RINGS) {
             String path = "rings/shop/" + name;
             ObjectNode ring = ((ObjectNode) node.get(path)).retain("digest", "epoch");
             ring.set("export", node.get(path + "/export"));
@@ -66,7 +66,7 @@ public final class Contents {
         return definitions
                 .path("queues")
                 .valueStream()
-                .filter(queue -> queue.path("vhost").asText().equals(Workload.VHOST))
+                .filter(queue -> queue.path("vhost").asText().equals(ReleaseWorkload.VHOST))
                 .map(queue -> queue.path("name").asText())
                 .toList();
     }
@@ -81,8 +81,8 @@ public final class Contents {
     }
 
     /** Empties every queue, and returns one line for each message, in delivery order. */
-    public static ObjectNode takeMessages(Endpoint node) throws Exception {
-        ObjectNode queues = Endpoint.JSON.createObjectNode();
+    public static ObjectNode takeMessages(NodeEndpoint node) throws Exception {
+        ObjectNode queues = NodeEndpoint.JSON.createObjectNode();
         try (Connection connection = node.connect()) {
             Channel channel = connection.createChannel();
             for (String name : queueNames(node.get("definitions"))) {
@@ -131,7 +131,7 @@ public final class Contents {
             sorted.keySet().removeAll(DELIVERY_HEADERS);
             return sorted.toString();
         } else if (value instanceof List<?> list) {
-            return list.stream().map(Contents::text).toList().toString();
+            return list.stream().map(WorkloadContents::text).toList().toString();
         } else if (value instanceof Date time) {
             return time.toInstant().toString();
         }

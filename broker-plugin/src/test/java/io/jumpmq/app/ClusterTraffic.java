@@ -32,7 +32,7 @@ import java.util.concurrent.locks.LockSupport;
  * duplicate without the redelivered flag, a message that overtakes an earlier one of its publisher, and a key that
  * changes its queue.
  */
-final class ClusterLoad {
+final class ClusterTraffic {
     private static final long PATIENCE_SECONDS = 120;
     private static final int MAX_UNCONFIRMED = 200;
     private static final int PREFETCH = 200;
@@ -53,7 +53,7 @@ final class ClusterLoad {
     private volatile boolean consumes = true;
 
     /** Starts the clients, for queues without replicas. */
-    ClusterLoad(List<NodeProcess> nodes, String exchange, List<String> queues) {
+    ClusterTraffic(List<NodeProcess> nodes, String exchange, List<String> queues) {
         this(nodes, exchange, queues, false);
     }
 
@@ -63,7 +63,7 @@ final class ClusterLoad {
      * @param areReplicated whether the queues fail over; if so, a nack or a cancel is a fault, and messages with the
      *     redelivered flag may repeat at any time
      */
-    ClusterLoad(List<NodeProcess> nodes, String exchange, List<String> queues, boolean areReplicated) {
+    ClusterTraffic(List<NodeProcess> nodes, String exchange, List<String> queues, boolean areReplicated) {
         this.exchange = exchange;
         this.areReplicated = areReplicated;
         for (NodeProcess node : nodes) {

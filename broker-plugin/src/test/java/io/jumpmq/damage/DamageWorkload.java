@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * Clients that do everything that writes to the disk, until the broker ends. They publish with confirms through rings
  * and directly, acknowledge and requeue at random positions, and change queues, bindings, weights, policies and users.
  */
-final class Workload implements AutoCloseable {
+final class DamageWorkload implements AutoCloseable {
     private static final String QUORUM = "quorum";
     private static final List<String> QUEUES = List.of("h0", "h1", "h2", "h3", "d0", "d1", QUORUM);
     private static final String RING = "ring";
@@ -56,7 +56,7 @@ final class Workload implements AutoCloseable {
      * @param backlog the number of messages to leave in the queues
      * @param prefetch the number of unacknowledged deliveries of each queue
      */
-    Workload(ServedBroker broker, RequestLedger ledger, SplittableRandom random, String prefix, int backlog, int prefetch) {
+    DamageWorkload(ServedBroker broker, RequestLedger ledger, SplittableRandom random, String prefix, int backlog, int prefetch) {
         this.broker = broker;
         this.ledger = ledger;
         this.random = random;
@@ -423,7 +423,7 @@ final class Workload implements AutoCloseable {
 
     private void askForDigests() throws Exception {
         Map<String, String> digests = new TreeMap<>();
-        broker.get("rings").json().forEach(ring -> digests.put(Contents.ringName(ring), Contents.ringDigest(ring)));
+        broker.get("rings").json().forEach(ring -> digests.put(ServedContents.ringName(ring), ServedContents.ringDigest(ring)));
         ledger.ask(new RequestLedger.State(ledger.state().topology(), digests));
         ledger.answer();
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /** Passes a lane's events to the test's thread. */
-class Listener implements LaneHandler {
+class LaneEventQueue implements LaneHandler {
     final Queue<String> told = new ConcurrentLinkedQueue<>();
     volatile @Nullable Lane lane;
 

@@ -16,8 +16,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /** The steps of {@code src/test/scripts/record-release} that a shell cannot do. */
-public final class Recorder {
-    private Recorder() {}
+public final class ReleaseRecorder {
+    private ReleaseRecorder() {}
 
     /**
      * Runs {@code fill FILE NODE…}, {@code contents FILE NODE…}, {@code api FILE JAR JUNIT_JAR TYPE…}, {@code segments
@@ -42,10 +42,10 @@ public final class Recorder {
         }
     }
 
-    private static List<Endpoint> nodes(List<String> ports) {
-        List<Endpoint> nodes = new ArrayList<>();
+    private static List<NodeEndpoint> nodes(List<String> ports) {
+        List<NodeEndpoint> nodes = new ArrayList<>();
         for (int i = 0; i < ports.size(); i += 2) {
-            nodes.add(new Endpoint(Integer.parseInt(ports.get(i)), Integer.parseInt(ports.get(i + 1))));
+            nodes.add(new NodeEndpoint(Integer.parseInt(ports.get(i)), Integer.parseInt(ports.get(i + 1))));
         }
         return nodes;
     }
@@ -54,24 +54,24 @@ public final class Recorder {
      * Fills the broker, creates the file {@code done}, and then keeps its deliveries unacknowledged until the broker
      * stops.
      */
-    private static void fill(Path done, List<Endpoint> nodes) throws Exception {
-        Connection holding = Workload.fill(nodes);
-        KeyedWorkload.fill(nodes);
-        KeyedWorkload.balance(nodes);
+    private static void fill(Path done, List<NodeEndpoint> nodes) throws Exception {
+        Connection holding = ReleaseWorkload.fill(nodes);
+        KeyFeaturesWorkload.fill(nodes);
+        KeyFeaturesWorkload.balance(nodes);
         TransferWorkload.fill(nodes);
         TenantWorkload.fill(nodes);
         PauseWorkload.fill(nodes);
         LastingTransferWorkload.fill(nodes);
         ChangeWorkload.fill(nodes);
         InterventionWorkload.fill(nodes);
-        Workload.delayMessages(holding.createChannel());
+        ReleaseWorkload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
         Files.createFile(done);
         closed.await();
     }
 
-    private static void clock(boolean isBeforeStep, Endpoint node) throws Exception {
+    private static void clock(boolean isBeforeStep, NodeEndpoint node) throws Exception {
         if (isBeforeStep) {
             ClockWorkload.fillBeforeStep(node);
         } else {
@@ -80,7 +80,7 @@ public final class Recorder {
     }
 
     /** Waits until each quorum queue has this many replicas in sync. */
-    private static void awaitReplicas(int count, Endpoint node) throws Exception {
+    private static void awaitReplicas(int count, NodeEndpoint node) throws Exception {
         Polling.await(
                 "each quorum queue has " + count + " replicas",
                 () -> node.get("queues")
@@ -89,18 +89,18 @@ public final class Recorder {
                         .allMatch(queue -> queue.path("in_sync").size() == count));
     }
 
-    private static void contents(Path file, List<Endpoint> nodes) throws Exception {
-        ObjectNode contents = Endpoint.JSON.createObjectNode();
-        contents.set("catalog", Contents.catalog(nodes.get(0), nodes.size() > 1));
-        contents.set("messages", Contents.takeMessages(nodes.get(0)));
-        contents.set("keyed", KeyedWorkload.observe(nodes.get(0)));
+    private static void contents(Path file, List<NodeEndpoint> nodes) throws Exception {
+        ObjectNode contents = NodeEndpoint.JSON.createObjectNode();
+        contents.set("catalog", WorkloadContents.catalog(nodes.get(0), nodes.size() > 1));
+        contents.set("messages", WorkloadContents.takeMessages(nodes.get(0)));
+        contents.set("keyed", KeyFeaturesWorkload.observe(nodes.get(0)));
         contents.set("transfers", TransferWorkload.observe(nodes.get(0)));
         contents.set("tenants", TenantWorkload.observe(nodes.get(0)));
         contents.set("pauses", PauseWorkload.observe(nodes.get(0)));
         contents.set("lasting", LastingTransferWorkload.observe(nodes.get(0)));
         contents.set("changes", ChangeWorkload.observe(nodes.get(0)));
         contents.set("interventions", InterventionWorkload.observe(nodes.get(0)));
-        Endpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
+        NodeEndpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
     /**

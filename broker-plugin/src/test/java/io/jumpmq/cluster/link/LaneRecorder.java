@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Records a lane's events as text. It throws when it receives the message "bad". Of the optional {@linkplain
  * Lane#extend extension messages}, it understands only number 7.
  */
-final class Recorder implements LaneHandler {
+final class LaneRecorder implements LaneHandler {
     static final int KNOWN_EXTENSION = 7;
 
     final List<String> told = new ArrayList<>();

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param faults problems that must not occur even after damage, such as altered bodies, duplicates, and queues that
  *     stop delivering
  */
-record Contents(
+record ServedContents(
         Map<String, List<String>> queues,
         Set<String> topology,
         Map<String, String> rings,
@@ -60,7 +60,7 @@ record Contents(
         return queue + AT + position;
     }
 
-    static Contents of(ServedBroker broker) throws Exception {
+    static ServedContents of(ServedBroker broker) throws Exception {
         List<String> faults = new ArrayList<>();
         JsonNode definitions = broker.get("definitions").json();
         Set<String> topology = new TreeSet<>();
@@ -82,7 +82,7 @@ record Contents(
         if (health.status() != 200 && health.status() != 503) {
             faults.add("the health check for damaged messages answers " + health.status() + " " + health.json());
         }
-        return new Contents(queues, topology, rings, setAside, health.status() == 200, faults);
+        return new ServedContents(queues, topology, rings, setAside, health.status() == 200, faults);
     }
 
     private static void expectCount(JsonNode queue, Set<String> setAside, List<String> faults) {

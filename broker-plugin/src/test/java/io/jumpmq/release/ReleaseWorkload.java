@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * Fills a broker with one of everything that it stores, so that its data directory can be saved as a fixture for
  * upgrade tests. Nothing expires, since the fixtures are opened years later.
  */
-public final class Workload {
+public final class ReleaseWorkload {
     static final String VHOST = "shop";
     static final List<String> RINGS = List.of("ring", "ring-rabbitmq", "ring-jump-back", "ring-header");
 
@@ -40,11 +40,11 @@ public final class Workload {
 
     private static final Duration CENTURY = Duration.ofDays(36_500);
 
-    private Workload() {}
+    private ReleaseWorkload() {}
 
     /** Spreads the queues over the nodes. Returns an open connection that holds unacknowledged deliveries. */
-    public static Connection fill(List<Endpoint> nodes) throws Exception {
-        Endpoint first = nodes.get(0);
+    public static Connection fill(List<NodeEndpoint> nodes) throws Exception {
+        NodeEndpoint first = nodes.get(0);
         defineAccess(first);
         declareQueues(nodes);
         Connection connection = first.connect();
@@ -71,7 +71,7 @@ public final class Workload {
         channel.waitForConfirmsOrDie();
     }
 
-    private static void defineAccess(Endpoint node) throws Exception {
+    private static void defineAccess(NodeEndpoint node) throws Exception {
         node.require("PUT", "vhosts/shop", "{'description':'the shop','tags':'a,b'}");
         node.require("PUT", "vhosts/zw%C3%B6lf%2F12", "{}");
         node.require("PUT", "users/app", "{'password':'secret','tags':'management,policymaker'}");
@@ -87,7 +87,7 @@ public final class Workload {
         node.require("PUT", "vhost-limits/shop/max-queues", "{'value':500}");
     }
 
-    private static void declareQueues(List<Endpoint> nodes) throws Exception {
+    private static void declareQueues(List<NodeEndpoint> nodes) throws Exception {
         Map<String, Map<String, Object>> queues = new TreeMap<>(Map.of(
                 "quorum", Map.of("x-queue-type", "quorum", "x-delivery-limit", 20),
                 "elastic", Map.of("x-elastic", true, "x-hash-header", "key"),
@@ -114,7 +114,7 @@ public final class Workload {
      * Declares the rings, and changes their bindings and weights. The bucket arrays then depend on their history, and
      * cannot be rebuilt from the bindings.
      */
-    private static void declareRings(Endpoint node, Channel channel) throws Exception {
+    private static void declareRings(NodeEndpoint node, Channel channel) throws Exception {
         for (String ring : RINGS) {
             channel.exchangeDeclare(ring, "x-consistent-hash", true, false, RING_ARGUMENTS.get(RINGS.indexOf(ring)));
             for (int i = 0; i < RING_QUEUES; i++) {

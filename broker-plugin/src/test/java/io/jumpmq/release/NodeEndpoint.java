@@ -16,11 +16,11 @@ import java.util.Base64;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A node on this machine, of this build or of a release. Needs no test library, so that {@link Recorder} can use it.
+ * A node on this machine, of this build or of a release. Needs no test library, so that {@link ReleaseRecorder} can use it.
  *
  * @param httpLogin the user and the password of HTTP requests, separated by a colon
  */
-public record Endpoint(int amqpPort, int httpPort, String httpLogin) {
+public record NodeEndpoint(int amqpPort, int httpPort, String httpLogin) {
     static final ObjectMapper JSON = new ObjectMapper();
 
     private static final HttpClient HTTP =
@@ -29,22 +29,22 @@ public record Endpoint(int amqpPort, int httpPort, String httpLogin) {
     public record Response(int status, JsonNode body) {}
 
     /** A node that gets its HTTP requests from the user guest. */
-    public Endpoint(int amqpPort, int httpPort) {
+    public NodeEndpoint(int amqpPort, int httpPort) {
         this(amqpPort, httpPort, "guest:guest");
     }
 
-    public static Endpoint of(JumpMq node) {
-        return new Endpoint(node.port(), node.managementPort());
+    public static NodeEndpoint of(JumpMq node) {
+        return new NodeEndpoint(node.port(), node.managementPort());
     }
 
     /** The same node, for the HTTP requests of another user. */
-    Endpoint as(String user, String password) {
-        return new Endpoint(amqpPort, httpPort, user + ":" + password);
+    NodeEndpoint as(String user, String password) {
+        return new NodeEndpoint(amqpPort, httpPort, user + ":" + password);
     }
 
-    /** Connects as the user that {@link Workload} creates. */
+    /** Connects as the user that {@link ReleaseWorkload} creates. */
     public Connection connect() throws IOException, TimeoutException {
-        return connect(Workload.VHOST);
+        return connect(ReleaseWorkload.VHOST);
     }
 
     Connection connect(String vhost) throws IOException, TimeoutException {
