@@ -20,17 +20,17 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.ClockWorkload;
-import io.jumpmq.release.WorkloadContents;
-import io.jumpmq.release.NodeEndpoint;
 import io.jumpmq.release.InterventionWorkload;
 import io.jumpmq.release.KeyFeaturesWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
+import io.jumpmq.release.NodeEndpoint;
 import io.jumpmq.release.PauseWorkload;
 import io.jumpmq.release.RecordedLog;
+import io.jumpmq.release.ReleaseWorkload;
 import io.jumpmq.release.SegmentWorkload;
 import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
-import io.jumpmq.release.ReleaseWorkload;
+import io.jumpmq.release.WorkloadContents;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.testing.Timeouts;
@@ -509,11 +509,14 @@ class OldStoreTest {
                     comparable(expected.path("messages"), isReplicated),
                     "messages");
             if (expected.has("keyed")) {
-                assertContains(KeyFeaturesWorkload.observe(NodeEndpoint.of(nodes.get(0))), expected.path("keyed"), "keyed");
+                assertContains(
+                        KeyFeaturesWorkload.observe(NodeEndpoint.of(nodes.get(0))), expected.path("keyed"), "keyed");
             }
             if (expected.has("transfers")) {
                 assertContains(
-                        TransferWorkload.observe(NodeEndpoint.of(nodes.get(0))), expected.path("transfers"), "transfers");
+                        TransferWorkload.observe(NodeEndpoint.of(nodes.get(0))),
+                        expected.path("transfers"),
+                        "transfers");
             }
             if (hasTenants(expected)) {
                 assertHoldsTenantsAndPauses(NodeEndpoint.of(nodes.get(0)), expected);

@@ -60,7 +60,8 @@ class RollingUpgradeIT {
         processes.add(router);
         router.startAsRouter(nodes.get(0)).awaitReady();
         List<ClusterTraffic> loads = List.of(
-                new ClusterTraffic(processes, "quorum", quorum, true), new ClusterTraffic(processes, "classic", classic));
+                new ClusterTraffic(processes, "quorum", quorum, true),
+                new ClusterTraffic(processes, "classic", classic));
 
         for (NodeProcess node : nodes) {
             awaitService(node, loads);

@@ -240,7 +240,8 @@ class StuckNodeIT {
         declare(stuck, "quorum");
         other.awaitBindings("work", 1);
         assertThat(other.get("queues/%2F/q").path("leader").asText()).contains("n1");
-        List<RecordingPublisher> ledgers = List.of(new RecordingPublisher(stuck, "work"), new RecordingPublisher(other, "work"));
+        List<RecordingPublisher> ledgers =
+                List.of(new RecordingPublisher(stuck, "work"), new RecordingPublisher(other, "work"));
         ledgers.forEach(RecordingPublisher::awaitConfirms);
 
         trigger(stuck.connect(), "sleep");

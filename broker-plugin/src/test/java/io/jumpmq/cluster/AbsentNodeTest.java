@@ -296,7 +296,11 @@ class AbsentNodeTest {
         Command bind = new Command.Bind("/", "ring", DestinationKind.QUEUE, "work", "1", FieldTable.EMPTY, client);
         run(third, bind);
         cutOff(third);
-        run(first, change.equals("retire") ? RingCatalogCommands.retire("work") : RingCatalogCommands.unbind(first.broker(), "work"));
+        run(
+                first,
+                change.equals("retire")
+                        ? RingCatalogCommands.retire("work")
+                        : RingCatalogCommands.unbind(first.broker(), "work"));
         cluster.await("the loss of the quorum", 10_000, third.broker().broker().commands()::isCutOff);
 
         run(third, bind);

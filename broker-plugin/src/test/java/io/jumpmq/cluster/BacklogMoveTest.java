@@ -23,8 +23,8 @@ class BacklogMoveTest extends BacklogScenario {
     private void start(Map<String, Object> ofA, Map<String, Object> ofB) throws IOException {
         boot();
         command(RingCatalogCommands.declareExchange(node, RING, "x-consistent-hash"));
-        QUEUES.forEach(queue -> command(
-                RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : queue.equals("b") ? ofB : Map.of())));
+        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(
+                node, queue, queue.equals("a") ? ofA : queue.equals("b") ? ofB : Map.of())));
         bind("a");
         publishAll("k1", "k2", "k3");
         bind("b");

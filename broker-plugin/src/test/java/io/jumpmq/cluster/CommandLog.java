@@ -42,7 +42,8 @@ final class CommandLog implements StateMachine {
     private long newTerms;
     private int entriesSinceSnapshot;
 
-    CommandLog(RaftNodeName node, SimulatedRaftStore store, RaftInvariants invariants, Set<Flaw> flaws, Runnable onEntry) {
+    CommandLog(
+            RaftNodeName node, SimulatedRaftStore store, RaftInvariants invariants, Set<Flaw> flaws, Runnable onEntry) {
         this.onEntry = onEntry;
         this.node = node;
         this.store = store;

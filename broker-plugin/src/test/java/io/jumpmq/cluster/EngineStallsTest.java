@@ -87,7 +87,8 @@ class EngineStallsTest {
 
         // A candidate is cut off before any node hears of it, and starts one election after another.
         cluster.network().isolate(first.name());
-        SimulatedRaftNode candidate = cluster.await(node -> node.engine().getTerm().getTerm() > 1);
+        SimulatedRaftNode candidate =
+                cluster.await(node -> node.engine().getTerm().getTerm() > 1);
         cluster.network().isolate(candidate.name());
         cluster.run(4000);
         candidate.kill();

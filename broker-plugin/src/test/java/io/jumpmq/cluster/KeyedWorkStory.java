@@ -296,7 +296,8 @@ final class KeyedWorkStory extends Story {
 
     /** Gives an empty ring a queue again, but only after its retirements have ended without one. */
     private void bindIfEmpty(ClusteredNode node) {
-        nodes.insist(node, RingCatalogCommands.setWeights(List.of(), queue -> 0)); // The node now knows all earlier changes.
+        nodes.insist(
+                node, RingCatalogCommands.setWeights(List.of(), queue -> 0)); // The node now knows all earlier changes.
         queues.await(
                 "the retirements of an empty ring end",
                 () -> !nodes.hasRetirements() || !RingOperator.bindings(node).isEmpty());

@@ -166,7 +166,8 @@ final class OrderedRingStory extends Story {
                 node,
                 oneIn(2)
                         ? RingCatalogCommands.moveTo(QUEUES, kept)
-                        : RingCatalogCommands.setWeights(QUEUES, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
+                        : RingCatalogCommands.setWeights(
+                                QUEUES, queue -> random.nextInt(queue.equals(kept) ? 1 : 0, 3)));
     }
 
     private void ask(ClusteredNode node, Command command) {

@@ -171,7 +171,8 @@ final class RetirementChanges {
             clients.burst(node, RING, 40, 0);
             clients.run(5);
             boolean staysBound = dice.oneIn(2);
-            nodes.ask(node, RingCatalogCommands.setWeights(staying, queue -> staysBound || !queue.equals(dead) ? 1 : 0));
+            nodes.ask(
+                    node, RingCatalogCommands.setWeights(staying, queue -> staysBound || !queue.equals(dead) ? 1 : 0));
             clients.run(10);
             ring.retire(node, dead);
             clients.run(20);

@@ -37,7 +37,8 @@ class RetirementClusterTest extends ReplicationScenario {
         cluster.command(stable, RingCatalogCommands.declareRing(stable.broker(), 0));
         cluster.command(leader, RingCatalogCommands.declareQueue(leader.broker(), "a", Map.of()));
         cluster.command(homeOfB, RingCatalogCommands.declareQueue(homeOfB.broker(), "b", ofB));
-        cluster.command(stable, RingCatalogCommands.setWeights(List.of("a", "b"), queue -> queue.equals("a") ? 10_000 : 1));
+        cluster.command(
+                stable, RingCatalogCommands.setWeights(List.of("a", "b"), queue -> queue.equals("a") ? 10_000 : 1));
         publisher = connect(stable.broker());
         publish(20);
         run(500);

@@ -48,8 +48,8 @@ class RetirementRelayTest extends SimulatedRing {
                 false,
                 FieldTable.of(arguments),
                 node.broker().operator()));
-        QUEUES.forEach(
-                queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.compareTo("c") < 0 ? ofOld : ofNew)));
+        QUEUES.forEach(queue ->
+                command(RingCatalogCommands.declareQueue(node, queue, queue.compareTo("c") < 0 ? ofOld : ofNew)));
         bind("a");
         bind("b");
         run(200);

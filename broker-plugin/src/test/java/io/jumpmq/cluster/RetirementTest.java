@@ -50,7 +50,8 @@ class RetirementTest extends SimulatedRing {
                 false,
                 FieldTable.of(ofRing),
                 node.broker().operator()));
-        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
+        QUEUES.forEach(
+                queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
         bind("a");
         bind("b");
         run(200);
@@ -538,7 +539,8 @@ class RetirementTest extends SimulatedRing {
     void aMessageThatExpiresInARetiringQueueIsDeadLetteredToItsRing(boolean passesAnotherQueue) throws IOException {
         String exchange = passesAnotherQueue ? "amq.fanout" : RING;
         start(Map.of(), Map.of("x-message-ttl", 2_000, "x-dead-letter-exchange", exchange), Map.of());
-        command(RingCatalogCommands.declareQueue(node, "delay", Map.of("x-message-ttl", 100, "x-dead-letter-exchange", RING)));
+        command(RingCatalogCommands.declareQueue(
+                node, "delay", Map.of("x-message-ttl", 100, "x-dead-letter-exchange", RING)));
         bindToFanout("delay");
         publish(100);
         RingClient hanging = consume("a");

@@ -122,7 +122,8 @@ final class RingOperator {
                     node,
                     dice.oneIn(3)
                             ? RingCatalogCommands.moveTo(changed, kept)
-                            : RingCatalogCommands.setWeights(changed, queue -> dice.between(queue.equals(kept) ? 1 : 0, 3)));
+                            : RingCatalogCommands.setWeights(
+                                    changed, queue -> dice.between(queue.equals(kept) ? 1 : 0, 3)));
         }
     }
 

@@ -98,7 +98,8 @@ final class RingStatusStory extends Story {
             shards.add(new StatusShard(name, counts));
             ClusteredNode home = dice.pick(cluster.nodes());
             Map<String, Object> quorum = Map.of("x-queue-type", "quorum", "x-delivery-limit", -1);
-            cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), name, dice.oneIn(2) ? quorum : Map.of()));
+            cluster.command(
+                    home, RingCatalogCommands.declareQueue(home.broker(), name, dice.oneIn(2) ? quorum : Map.of()));
             if (i >= DIRECT_QUEUES) {
                 cluster.command(first, RingCatalogCommands.declareExchange(broker, name, "fanout"));
                 cluster.command(first, RingCatalogCommands.bind(broker, name, DestinationKind.QUEUE, name, ""));

@@ -73,7 +73,8 @@ final class ShovelOperator {
             if (route.target() == Target.FANOUT) {
                 cluster.command(node, RingCatalogCommands.declareExchange(node.broker(), FANOUT, "fanout"));
                 for (String queue : route.outletNames()) {
-                    cluster.command(node, RingCatalogCommands.bind(node.broker(), FANOUT, DestinationKind.QUEUE, queue, ""));
+                    cluster.command(
+                            node, RingCatalogCommands.bind(node.broker(), FANOUT, DestinationKind.QUEUE, queue, ""));
                 }
             }
             if (!route.equals(finite)) {
@@ -92,7 +93,8 @@ final class ShovelOperator {
         cluster.command(node, RingCatalogCommands.declareExchange(node.broker(), ShovelRoute.LATE_EXCHANGE, "fanout"));
         cluster.command(
                 node,
-                RingCatalogCommands.bind(node.broker(), ShovelRoute.LATE_EXCHANGE, DestinationKind.EXCHANGE, FANOUT, ""));
+                RingCatalogCommands.bind(
+                        node.broker(), ShovelRoute.LATE_EXCHANGE, DestinationKind.EXCHANGE, FANOUT, ""));
     }
 
     private void declareSource(ClusteredNode node, ShovelRoute route) {
@@ -101,7 +103,9 @@ final class ShovelOperator {
                 route.sourceQueue(),
                 isQuorum ? Map.of("x-queue-type", "quorum", "x-delivery-limit", dice.pick(List.of(-1, 1))) : Map.of());
         cluster.command(
-                node, RingCatalogCommands.bind(node.broker(), route.inlet(), DestinationKind.QUEUE, route.sourceQueue(), "#"));
+                node,
+                RingCatalogCommands.bind(
+                        node.broker(), route.inlet(), DestinationKind.QUEUE, route.sourceQueue(), "#"));
     }
 
     private void declareQueue(String name, Map<String, Object> arguments) {

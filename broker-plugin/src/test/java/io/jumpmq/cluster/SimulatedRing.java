@@ -53,7 +53,8 @@ abstract class SimulatedRing {
     void declare(long timeoutMillis, Map<String, Object> ofA, Map<String, Object> ofOthers) throws IOException {
         boot();
         command(RingCatalogCommands.declareRing(node, timeoutMillis));
-        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
+        QUEUES.forEach(
+                queue -> command(RingCatalogCommands.declareQueue(node, queue, queue.equals("a") ? ofA : ofOthers)));
         moveTo("a");
     }
 

@@ -99,7 +99,8 @@ class TransferOrderTest extends ReplicationScenario {
 
     /** Gives the queue "a" so much weight that it owns the key. */
     private void bindBesideA(String other) {
-        cluster.command(stable, RingCatalogCommands.setWeights(List.of("a", other), name -> name.equals("a") ? 10_000 : 1));
+        cluster.command(
+                stable, RingCatalogCommands.setWeights(List.of("a", other), name -> name.equals("a") ? 10_000 : 1));
     }
 
     private boolean isRetiring() {
@@ -434,7 +435,8 @@ class TransferOrderTest extends ReplicationScenario {
         declare(third, "full", Map.of());
         limit("full", "max-length", 0);
         for (String queue : List.of("healthy", "full")) {
-            cluster.command(stable, RingCatalogCommands.bind(stable.broker(), "amq.fanout", DestinationKind.QUEUE, queue, ""));
+            cluster.command(
+                    stable, RingCatalogCommands.bind(stable.broker(), "amq.fanout", DestinationKind.QUEUE, queue, ""));
         }
         routeTo("a");
         publish(1, 0);

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  * @param owed the messages that had been confirmed when the process ended
  * @param log the records of its messages
  */
-record Base(Path directory, ServedContents whole, List<RequestLedger.State> states, Set<String> owed, LoggedRecords log) {
+record Base(
+        Path directory, ServedContents whole, List<RequestLedger.State> states, Set<String> owed, LoggedRecords log) {
     private static final long MEMORY = 64 << 20;
     private static final int TRIES = 100;
     private static final int MAX_PUBLISHED = 1500;

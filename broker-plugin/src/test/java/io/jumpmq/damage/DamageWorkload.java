@@ -56,7 +56,13 @@ final class DamageWorkload implements AutoCloseable {
      * @param backlog the number of messages to leave in the queues
      * @param prefetch the number of unacknowledged deliveries of each queue
      */
-    DamageWorkload(ServedBroker broker, RequestLedger ledger, SplittableRandom random, String prefix, int backlog, int prefetch) {
+    DamageWorkload(
+            ServedBroker broker,
+            RequestLedger ledger,
+            SplittableRandom random,
+            String prefix,
+            int backlog,
+            int prefetch) {
         this.broker = broker;
         this.ledger = ledger;
         this.random = random;
@@ -423,7 +429,9 @@ final class DamageWorkload implements AutoCloseable {
 
     private void askForDigests() throws Exception {
         Map<String, String> digests = new TreeMap<>();
-        broker.get("rings").json().forEach(ring -> digests.put(ServedContents.ringName(ring), ServedContents.ringDigest(ring)));
+        broker.get("rings")
+                .json()
+                .forEach(ring -> digests.put(ServedContents.ringName(ring), ServedContents.ringDigest(ring)));
         ledger.ask(new RequestLedger.State(ledger.state().topology(), digests));
         ledger.answer();
     }

@@ -13,14 +13,14 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.http.HttpThreads;
 import io.jumpmq.management.node.Control;
 import io.jumpmq.release.ChangeWorkload;
-import io.jumpmq.release.NodeEndpoint;
 import io.jumpmq.release.KeyFeaturesWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
+import io.jumpmq.release.NodeEndpoint;
 import io.jumpmq.release.PauseWorkload;
+import io.jumpmq.release.ReleaseWorkload;
 import io.jumpmq.release.ReleasedList;
 import io.jumpmq.release.TenantWorkload;
 import io.jumpmq.release.TransferWorkload;
-import io.jumpmq.release.ReleaseWorkload;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
 import io.jumpmq.security.Mechanisms;
@@ -114,8 +114,9 @@ class ReleasedHttpTest {
     }
 
     private static void awaitProblems(JumpMq node, String... kinds) {
-        await().untilAsserted(() -> assertThat(NodeEndpoint.of(node).get("problems").findValuesAsText("kind"))
-                .contains(kinds));
+        await().untilAsserted(
+                        () -> assertThat(NodeEndpoint.of(node).get("problems").findValuesAsText("kind"))
+                                .contains(kinds));
     }
 
     private static void fill(List<JumpMq> nodes) throws Exception {

@@ -86,7 +86,8 @@ public final class PauseWorkload {
         });
     }
 
-    private static void fillQueue(WorkloadChannel client, String queue, Map<String, Object> arguments) throws Exception {
+    private static void fillQueue(WorkloadChannel client, String queue, Map<String, Object> arguments)
+            throws Exception {
         client.declare(queue, arguments);
         client.publish("", client.name(queue), HEADERS, "1", "2", "3");
     }

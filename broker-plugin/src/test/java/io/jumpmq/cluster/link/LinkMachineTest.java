@@ -107,7 +107,8 @@ class LinkMachineTest {
     @Test
     void aNodeThatStallsDuringTheHandshakeLearnsThatTheConnectingNodeTimedOut() {
         LinkConversation late = new LinkConversation(1);
-        late.begin(late.of(LinkConversation.ONE, "secret"), late.of(LinkConversation.TWO, "secret"), Service.QUEUES, null);
+        late.begin(
+                late.of(LinkConversation.ONE, "secret"), late.of(LinkConversation.TWO, "secret"), Service.QUEUES, null);
         for (int i = 0; i < 60 && late.caller.end == null; i++) {
             late.nowMillis += LinkMachine.TICK_MILLIS;
             late.caller.machine().onTick(late.nowMillis);

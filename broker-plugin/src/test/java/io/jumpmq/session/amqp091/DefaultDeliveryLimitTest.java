@@ -25,6 +25,7 @@ class DefaultDeliveryLimitTest {
                 > 1 queue.declare queue=q passive=true
                 < 1 queue.declare-ok message-count=%d
                 """.formatted(leftAfterOneReturn);
-        new ScriptedConversation("script", new SteppedPeer(broker)).play(script.lines().toList());
+        new ScriptedConversation("script", new SteppedPeer(broker))
+                .play(script.lines().toList());
     }
 }

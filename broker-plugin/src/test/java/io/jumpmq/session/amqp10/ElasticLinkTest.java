@@ -139,7 +139,8 @@ class ElasticLinkTest {
         assertThat(talk.received().get(0).getMessageAnnotations().getValue())
                 .containsKeys(Symbol.valueOf("x-bucket"), Symbol.valueOf("x-assignment"));
         attach(2, "x-assignment-headers", 1);
-        Amqp10Conversation.expect(talk.last(Detach.class).getError(), "amqp:precondition-failed", "expected true or false");
+        Amqp10Conversation.expect(
+                talk.last(Detach.class).getError(), "amqp:precondition-failed", "expected true or false");
     }
 
     @Test

@@ -238,7 +238,8 @@ class ReturnedDeliveriesTest {
 
     @Test
     void aConsumerTimeoutSetOnTheLinkRequeuesItsDeliveriesWithoutCountingAFailure() {
-        Amqp10Conversation worker = worker(Map.of(Symbol.valueOf("rabbitmq:consumer-timeout"), UnsignedInteger.valueOf(50)));
+        Amqp10Conversation worker =
+                worker(Map.of(Symbol.valueOf("rabbitmq:consumer-timeout"), UnsignedInteger.valueOf(50)));
         worker.pause();
         worker.client.tick();
         worker.pause();

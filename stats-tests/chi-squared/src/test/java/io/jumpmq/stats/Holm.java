@@ -1,6 +1,6 @@
 package io.jumpmq.stats;
 
-import io.jumpmq.stats.report.Report;
+import io.jumpmq.stats.report.UniformityResults;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,10 +41,10 @@ final class Holm {
     }
 
     /** Begins a report with the smallest p-values and their bounds. */
-    Report report(String name, String title, double alpha) {
+    UniformityResults report(String name, String title, double alpha) {
         List<Case> ranked = ranked();
-        Report report = new Report(name, title)
-                .with(new Report.Cases(size(), ranked.get(0).pValue, alpha / size()))
+        UniformityResults report = new UniformityResults(name, title)
+                .with(new UniformityResults.Cases(size(), ranked.get(0).pValue, alpha / size()))
                 .line("%d tests; family-wise error rate %.1e (Holm). Smallest p-values:", size(), alpha)
                 .line("")
                 .line("| p | case | Holm's bound |")

@@ -7,7 +7,7 @@ import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
-import io.jumpmq.stats.report.Report;
+import io.jumpmq.stats.report.UniformityResults;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -81,7 +81,7 @@ class MovementTest {
      */
     @Test
     void theMovedSharesOfSwappingAndShiftingDownMatchASimulation() {
-        Report report = new Report("moved", "Keys moved by a change, in percent of all");
+        UniformityResults report = new UniformityResults("moved", "Keys moved by a change, in percent of all");
         report.line("| change | shift down (RabbitMQ) | swap (JumpMQ) | ideal |")
                 .line("|---|---|---|---|");
         double[] shift = new double[4];
@@ -160,7 +160,7 @@ class MovementTest {
     }
 
     private static void row(
-            Report report,
+            UniformityResults report,
             String change,
             double shift,
             double expectedShift,

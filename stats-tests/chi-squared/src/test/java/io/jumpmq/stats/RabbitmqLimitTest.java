@@ -3,7 +3,7 @@ package io.jumpmq.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.ring.hash.HashAlgorithm;
-import io.jumpmq.stats.report.Report;
+import io.jumpmq.stats.report.UniformityResults;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,8 +17,8 @@ class RabbitmqLimitTest {
 
     @Test
     void onlyTheRabbitmqAlgorithmIsUnevenAtTenMillionKeys() {
-        Report report =
-                new Report("rabbitmq-limit", "48 buckets, keys order-0 …: chi-squared on 47 degrees of freedom");
+        UniformityResults report = new UniformityResults(
+                "rabbitmq-limit", "48 buckets, keys order-0 …: chi-squared on 47 degrees of freedom");
         report.line("| keys | algorithm | chi-squared | p |").line("|---|---|---|---|");
         for (long keys : new long[] {1_000_000, 10_000_000}) {
             for (HashAlgorithm algorithm : HashAlgorithm.values()) {
@@ -36,7 +36,7 @@ class RabbitmqLimitTest {
     @Test
     @Tag("long")
     void jumpAndJumpBackAreEvenAtAHundredMillionKeys() {
-        Report report = new Report("hundred-million", "48 buckets, 100 million keys order-0 …");
+        UniformityResults report = new UniformityResults("hundred-million", "48 buckets, 100 million keys order-0 …");
         for (HashAlgorithm algorithm : new HashAlgorithm[] {HashAlgorithm.JUMP, HashAlgorithm.JUMP_BACK}) {
             GoodnessOfFit fit = fit(algorithm, 100_000_000);
             report.line(

@@ -3,7 +3,7 @@ package io.jumpmq.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.ring.hash.HashAlgorithm;
-import io.jumpmq.stats.report.Report;
+import io.jumpmq.stats.report.UniformityResults;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -36,7 +36,7 @@ class SeedTableTest {
      */
     @Test
     void keysSpreadEvenlyOverTwoToTwentyQueues() {
-        Report report = new Report(
+        UniformityResults report = new UniformityResults(
                 "table-2-20", "2…20 queues, 10,000 messages per queue (decimal keys, fresh ones in each row)");
         report.line("| queues | df | at 0.05 | at 0.01 | jump | jump-back | rabbitmq |")
                 .line("|---|---|---|---|---|---|---|");
@@ -78,7 +78,8 @@ class SeedTableTest {
         int queues = 48;
         int messages = 700_000;
         double mean = (double) messages / queues;
-        Report report = new Report("old-ring", "Standard deviation among 48 equal queues, 700,000 messages");
+        UniformityResults report =
+                new UniformityResults("old-ring", "Standard deviation among 48 equal queues, 700,000 messages");
         report.line("| method | points or buckets per queue | standard deviation | expected |")
                 .line("|---|---|---|---|");
         Well19937c random = new Well19937c(37);

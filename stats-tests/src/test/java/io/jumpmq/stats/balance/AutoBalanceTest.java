@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * How {@code x-balance=auto} and the queue's diagnosis of its backlog respond to the consumers of a {@link Fleet}. The
+ * How {@code x-balance=auto} and the queue's diagnosis of its backlog respond to the consumers of a {@link BalanceFleet}. The
  * seed is 101, or {@code -Dseed}.
  */
 @Tag("slow")
 class AutoBalanceTest {
     private static final long SEED = Long.getLong("seed", 101);
-    private static final int SHARE = Workload.BUCKETS / Fleet.CONSUMERS;
+    private static final int SHARE = BucketShares.BUCKETS / BalanceFleet.CONSUMERS;
 
-    private static int bucketsOfTheFirst(Fleet fleet) {
-        return fleet.snapshot().assignment().bucketsOf(Fleet.id(0));
+    private static int bucketsOfTheFirst(BalanceFleet fleet) {
+        return fleet.snapshot().assignment().bucketsOf(BalanceFleet.id(0));
     }
 
     private static Verdict verdict(Scenario scenario, Balance balance) {
-        return new Fleet(scenario, balance, 20, SEED)
+        return new BalanceFleet(scenario, balance, 20, SEED)
                 .runUntil(30)
                 .snapshot()
                 .figures()
@@ -33,12 +33,12 @@ class AutoBalanceTest {
 
     @Test
     void theOthersServeAStalledMembersKeysAndItHasThemBackWhenItWorksAgain() {
-        Fleet fleet = new Fleet(EVEN.withLoad(0.7), Balance.AUTO, 20, SEED).runUntil(10);
+        BalanceFleet fleet = new BalanceFleet(EVEN.withLoad(0.7), Balance.AUTO, 20, SEED).runUntil(10);
         fleet.setSpeed(0, 0);
         ElasticSnapshot stalled = fleet.runUntil(60).snapshot();
-        assertThat(stalled.figures().verdict().member()).isEqualTo(Fleet.id(0));
+        assertThat(stalled.figures().verdict().member()).isEqualTo(BalanceFleet.id(0));
         assertThat(stalled.buckets())
-                .filteredOn(bucket -> Fleet.id(0).equals(bucket.owner()) && bucket.holder() == null)
+                .filteredOn(bucket -> BalanceFleet.id(0).equals(bucket.owner()) && bucket.holder() == null)
                 .hasSizeGreaterThan(SHARE / 2)
                 .allMatch(bucket -> bucket.ready() < 5);
 
@@ -50,7 +50,7 @@ class AutoBalanceTest {
     @Test
     void balancingKeepsLatencyLowWithSlowMultiThreadedConsumersAndUnlimitedPrefetch() {
         Scenario pools = EVEN.withThreads(8).withTwoSlowConsumers();
-        assertThat(new Fleet(pools, Balance.AUTO, 0, SEED).runUntil(150).p99(120, 150))
+        assertThat(new BalanceFleet(pools, Balance.AUTO, 0, SEED).runUntil(150).p99(120, 150))
                 .isLessThan(2);
     }
 
@@ -64,13 +64,13 @@ class AutoBalanceTest {
         // More than half of the queued messages belong to the hot keys, so the test checks the 30th percentile of the
         // latency, which reflects the other keys.
         Scenario pools = EVEN.withThreads(8).withZipf(1.0).withLoad(0.9);
-        assertThat(new Fleet(pools, Balance.AUTO, 20, SEED).runUntil(120).percentile(30, 100, 120))
+        assertThat(new BalanceFleet(pools, Balance.AUTO, 20, SEED).runUntil(120).percentile(30, 100, 120))
                 .isLessThan(1);
     }
 
     @Test
     void anUnevenLoadMovesNoBucketsWhileAllConsumersKeepUp() {
-        Fleet fleet = new Fleet(EVEN.withZipf(1.0).withLoad(0.3), Balance.AUTO, 20, SEED).runUntil(60);
+        BalanceFleet fleet = new BalanceFleet(EVEN.withZipf(1.0).withLoad(0.3), Balance.AUTO, 20, SEED).runUntil(60);
         assertThat(fleet.percentOfBucketsMoved()).isZero();
     }
 
@@ -83,7 +83,8 @@ class AutoBalanceTest {
 
     @Test
     void threadPoolsThatKeepUpNeedNoMoreConsumers() {
-        assertThat(verdict(EVEN.withThreads(8), Balance.KEYS).neededConsumers()).isLessThanOrEqualTo(Fleet.CONSUMERS);
+        assertThat(verdict(EVEN.withThreads(8), Balance.KEYS).neededConsumers())
+                .isLessThanOrEqualTo(BalanceFleet.CONSUMERS);
     }
 
     @Test
@@ -99,7 +100,7 @@ class AutoBalanceTest {
     void theBacklogDiagnosisNamesASlowMember() {
         Verdict verdict = verdict(EVEN.withLoad(0.6).withTwoSlowConsumers(), Balance.KEYS);
         assertThat(verdict.kind()).isEqualTo(Kind.SLOW_MEMBER);
-        assertThat(verdict.member()).isIn(Fleet.id(0), Fleet.id(1));
+        assertThat(verdict.member()).isIn(BalanceFleet.id(0), BalanceFleet.id(1));
     }
 
     @Test
@@ -107,7 +108,7 @@ class AutoBalanceTest {
         for (Balance balance : Balance.values()) {
             Verdict verdict = verdict(EVEN.withZipf(1.3).withLoad(0.5), balance);
             assertThat(verdict.kind()).as(balance.text()).isEqualTo(Kind.HOT_KEY);
-            assertThat(verdict.neededConsumers()).as(balance.text()).isLessThan(Fleet.CONSUMERS);
+            assertThat(verdict.neededConsumers()).as(balance.text()).isLessThan(BalanceFleet.CONSUMERS);
         }
     }
 }

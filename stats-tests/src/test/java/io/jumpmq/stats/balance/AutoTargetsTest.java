@@ -80,7 +80,7 @@ class AutoTargetsTest {
         double moved = 0;
         double utilisation = 1;
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            Fleet fleet = new Fleet(row.scenario, Balance.AUTO, prefetch, seed).runUntil(END);
+            BalanceFleet fleet = new BalanceFleet(row.scenario, Balance.AUTO, prefetch, seed).runUntil(END);
             p99 = Math.max(p99, fleet.p99(SETTLED, END));
             moved = Math.max(moved, fleet.percentOfBucketsMoved());
             utilisation = Math.min(utilisation, fleet.utilisation());
@@ -118,8 +118,8 @@ class AutoTargetsTest {
         TimeChart chart = new TimeChart(
                 "p99 latency with x-balance=keys (dashed) and auto (solid)", TimeChart.Axis.LATENCY, END, 10);
         new TreeMap<>(labels).forEach((row, label) -> {
-            Fleet fixed = new Fleet(row.scenario, Balance.KEYS, 20, FIRST_SEED).runUntil(END);
-            Fleet auto = new Fleet(row.scenario, Balance.AUTO, 20, FIRST_SEED).runUntil(END);
+            BalanceFleet fixed = new BalanceFleet(row.scenario, Balance.KEYS, 20, FIRST_SEED).runUntil(END);
+            BalanceFleet auto = new BalanceFleet(row.scenario, Balance.AUTO, 20, FIRST_SEED).runUntil(END);
             assertThat(fixed.p99(SETTLED, END)).as(label).isGreaterThan(auto.p99(SETTLED, END));
             chart.label(label)
                     .dashed(second -> fixed.p99(second - 10, second))

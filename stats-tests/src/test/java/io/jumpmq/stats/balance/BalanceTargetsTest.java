@@ -47,8 +47,8 @@ class BalanceTargetsTest {
     void theBusiestMembersLoadStaysWithinTenPercentOfTheBestPossible(double exponent, int members) {
         String name = "Zipf " + exponent + ", " + members + " members, ";
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Simulation simulation = new Simulation(members, seed);
-            double[] excess = simulation.run(Workload.zipf(exponent, seed), HALF_AN_HOUR, 1000, 1);
+            BalanceSimulation simulation = new BalanceSimulation(members, seed);
+            double[] excess = simulation.run(BucketShares.zipf(exponent, seed), HALF_AN_HOUR, 1000, 1);
             note(name + "at first", excess[0]);
             note(name + "after a minute", excess[60]);
             note(name + "% of keys moved", simulation.percentOfKeysMoved());
@@ -68,10 +68,10 @@ class BalanceTargetsTest {
     void aMemberWithFiftyPercentExtraLoadIsRelievedWithinAMinute(int members, int buckets, int fromSecond) {
         String name = "1.5-fold in " + buckets + " buckets from second " + fromSecond + ", " + members + " members";
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Simulation simulation = new Simulation(members, seed);
-            Workload even = Workload.zipf(0, seed);
+            BalanceSimulation simulation = new BalanceSimulation(members, seed);
+            BucketShares even = BucketShares.zipf(0, seed);
             simulation.run(even, fromSecond, 1000, 1);
-            Workload uneven = even.plus(0.5 / (members - 1.5), simulation.bucketsOfOneMember(buckets));
+            BucketShares uneven = even.plus(0.5 / (members - 1.5), simulation.bucketsOfOneMember(buckets));
             double[] excess = simulation.run(uneven, 120, 1000, 1);
             assertThat(excess[0]).isGreaterThan(1.4);
             // A queue that starts with the uneven load has only a minute of samples. With 48 members, each estimated
@@ -88,8 +88,8 @@ class BalanceTargetsTest {
     void aBalancedQueueStopsMovingBuckets(int members, int perSecond) {
         String name = "Zipf 0.8, " + perSecond + " a second, " + members + " members, % of keys moved later";
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Simulation simulation = new Simulation(members, seed);
-            Workload workload = Workload.zipf(0.8, seed);
+            BalanceSimulation simulation = new BalanceSimulation(members, seed);
+            BucketShares workload = BucketShares.zipf(0.8, seed);
             simulation.run(workload, HALF_AN_HOUR, perSecond, 1);
             double early = simulation.percentOfKeysMoved();
             simulation.run(workload, HALF_AN_HOUR, perSecond, 1);
@@ -102,8 +102,8 @@ class BalanceTargetsTest {
     void uniformKeysStayWhereTheyAre(int members, int perSecond, int burst) {
         String name = "uniform, " + perSecond + " a second in bursts of " + burst + ", " + members + " members";
         for (long seed = 1; seed <= SEEDS; seed++) {
-            Simulation simulation = new Simulation(members, seed);
-            simulation.run(Workload.zipf(0, seed), HALF_AN_HOUR, perSecond, burst);
+            BalanceSimulation simulation = new BalanceSimulation(members, seed);
+            simulation.run(BucketShares.zipf(0, seed), HALF_AN_HOUR, perSecond, burst);
             check(name + ", % of keys moved", seed, simulation.percentOfKeysMoved(), 0.5);
         }
     }

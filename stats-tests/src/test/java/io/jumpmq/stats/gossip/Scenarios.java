@@ -24,14 +24,14 @@ final class Scenarios {
      */
     record Spread(double seconds, double quietSeconds, double copies) {}
 
-    private static Simulation warm(int size, Network network, long seed) {
-        Simulation simulation = new Simulation(size, network, seed);
+    private static GossipSimulation warm(int size, Network network, long seed) {
+        GossipSimulation simulation = new GossipSimulation(size, network, seed);
         simulation.run(WARM_UP_MILLIS);
         return simulation;
     }
 
     /** Sends a burst: 50 broadcasts of 100 bytes from random members within one second. */
-    private static void burst(Simulation simulation) {
+    private static void burst(GossipSimulation simulation) {
         for (int i = 0; i < BURST_ITEMS; i++) {
             simulation.run(1_000 / BURST_ITEMS);
             simulation.randomNode().publish(ITEM_BYTES);
@@ -40,7 +40,7 @@ final class Scenarios {
 
     /** Sends this many bursts, which begin two seconds apart, and measures how they spread. */
     static Spread bursts(int count, int size, Network network, long seed) {
-        Simulation simulation = warm(size, network, seed);
+        GossipSimulation simulation = warm(size, network, seed);
         for (int i = 0; i < count; i++) {
             simulation.run(i == 0 ? 0 : 1_000);
             burst(simulation);
@@ -50,12 +50,12 @@ final class Scenarios {
 
     /** One broadcast into an idle cluster, like a ring change. */
     static Spread single(int size, Network network, long seed) {
-        Simulation simulation = warm(size, network, seed);
+        GossipSimulation simulation = warm(size, network, seed);
         simulation.randomNode().publish(ITEM_BYTES);
         return spread(simulation, 1_000);
     }
 
-    private static Spread spread(Simulation simulation, long watchMillis) {
+    private static Spread spread(GossipSimulation simulation, long watchMillis) {
         long start = simulation.nowMillis();
         boolean isDelivered = simulation.runUntil(simulation::isDelivered, GIVE_UP_MILLIS);
         simulation.run(watchMillis);
@@ -73,7 +73,7 @@ final class Scenarios {
 
     /** The bytes that an idle member sends per second after a burst, including IP and UDP headers. */
     static double idleBytesPerSecond(int size, long seed) {
-        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        GossipSimulation simulation = warm(size, Network.tenRegions(0.01), seed);
         burst(simulation);
         simulation.run(5_000);
         long before = bytesOnWire(simulation);
@@ -81,21 +81,21 @@ final class Scenarios {
         return (bytesOnWire(simulation) - before) / 10.0 / size;
     }
 
-    private static long bytesOnWire(Simulation simulation) {
+    private static long bytesOnWire(GossipSimulation simulation) {
         return simulation.total(Counter.BYTES_SENT)
-                + Simulation.PACKET_HEADER_BYTES * simulation.total(Counter.DATAGRAMS_SENT);
+                + GossipSimulation.PACKET_HEADER_BYTES * simulation.total(Counter.DATAGRAMS_SENT);
     }
 
     /** How often a running member was wrongly declared down, at 5 % packet loss. */
     static long falseDowns(int size, int nodeHours, long seed) {
-        Simulation simulation = new Simulation(size, Network.tenRegions(0.05), seed);
+        GossipSimulation simulation = new GossipSimulation(size, Network.tenRegions(0.05), seed);
         simulation.run(3_600_000L * nodeHours / size + 1);
         return simulation.downVerdicts();
     }
 
     /** The time from a crash until all members regard the member as down, at 5 % loss. */
     static double crashSeconds(int size, long seed) {
-        Simulation simulation = warm(size, Network.tenRegions(0.05), seed);
+        GossipSimulation simulation = warm(size, Network.tenRegions(0.05), seed);
         long start = simulation.nowMillis();
         simulation.randomNode().crash();
         boolean isKnown = simulation.runUntil(() -> simulation.downVerdicts() >= size - 1, GIVE_UP_MILLIS);
@@ -107,7 +107,7 @@ final class Scenarios {
      * regard each other as alive.
      */
     static double healSeconds(int size, int cutOff, long seed) {
-        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        GossipSimulation simulation = warm(size, Network.tenRegions(0.01), seed);
         simulation.nodes().subList(0, cutOff).forEach(node -> node.moveToSide(1));
         simulation.run(29_000);
         burst(simulation);
@@ -121,9 +121,9 @@ final class Scenarios {
 
     /** The time from the end of a 30 s pause, during which a member missed a burst, until all members agree. */
     static double resumeSeconds(int size, long seed) {
-        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        GossipSimulation simulation = warm(size, Network.tenRegions(0.01), seed);
         burst(simulation);
-        Simulation.Node paused = simulation.randomNode();
+        GossipSimulation.Node paused = simulation.randomNode();
         paused.pause();
         simulation.run(30_000);
         long verdicts = simulation.downVerdicts();
@@ -135,7 +135,7 @@ final class Scenarios {
 
     /** The time from a crashed member's restart without state until all members agree. */
     static double restartSeconds(int size, long downMillis, long seed) {
-        Simulation simulation = warm(size, Network.tenRegions(0.01), seed);
+        GossipSimulation simulation = warm(size, Network.tenRegions(0.01), seed);
         burst(simulation);
         simulation.run(2_000);
         simulation.nodes().get(0).crash();
@@ -144,7 +144,7 @@ final class Scenarios {
         return secondsUntilEqual(simulation);
     }
 
-    private static double secondsUntilEqual(Simulation simulation) {
+    private static double secondsUntilEqual(GossipSimulation simulation) {
         long start = simulation.nowMillis();
         boolean isEqual =
                 simulation.runUntil(() -> simulation.isDelivered() && simulation.isMembershipKnown(), GIVE_UP_MILLIS);

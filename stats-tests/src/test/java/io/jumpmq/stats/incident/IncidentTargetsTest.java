@@ -52,12 +52,12 @@ class IncidentTargetsTest {
 
     @Test
     void theLatencyReturnsToThatOfARunWithoutTheIncident() throws IOException {
-        Map<String, Simulation> runs = new LinkedHashMap<>();
-        runs.put("One crash", chartRun(Handler.HEALTHY).restart(0, Simulation.RESTART_SECONDS));
+        Map<String, IncidentSimulation> runs = new LinkedHashMap<>();
+        runs.put("One crash", chartRun(Handler.HEALTHY).restart(0, IncidentSimulation.RESTART_SECONDS));
         runs.put("A message hangs", chartRun(WorkerIncident.HANGS).publishBad(1));
         runs.put("A message kills workers", chartRun(WorkerIncident.RAISES).publishBad(1));
         runs.put("An outage of 20 s", chartRun(ServiceIncident.failing(20, 40, Handler.Attempt::failsAtOnce)));
-        Simulation control = chartRun(Handler.HEALTHY).runUntil(CHART_SECONDS);
+        IncidentSimulation control = chartRun(Handler.HEALTHY).runUntil(CHART_SECONDS);
 
         Axis rate = new Axis(List.of("0", "100", "200", "300"), "/s", value -> value);
         TimeChart throughput = new TimeChart("Throughput of the healthy keys", rate, CHART_SECONDS, STEP_SECONDS);
@@ -83,8 +83,8 @@ class IncidentTargetsTest {
                 incident::run);
     }
 
-    private static Simulation chartRun(Handler handler) {
-        return new Simulation(new Setup(3, 100, 20), FIRST_SEED, handler)
+    private static IncidentSimulation chartRun(Handler handler) {
+        return new IncidentSimulation(new Setup(3, 100, 20), FIRST_SEED, handler)
                 .withLoad(LOAD, CHART_SECONDS)
                 .runUntil(20);
     }

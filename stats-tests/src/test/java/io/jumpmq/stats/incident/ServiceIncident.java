@@ -14,7 +14,7 @@ enum ServiceIncident implements Incident {
     LONG_OUTAGE {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation run = longOutage(setup, seed, Map.of());
+            IncidentSimulation run = longOutage(setup, seed, Map.of());
             figures.atMost("attempts", run.attempts(), attemptsWithoutDetection(seed) / 10.0);
             figures.note("without detection", attemptsWithoutDetection(seed));
             run.finishBy(RETRIES_SECONDS + 15 + 1_500 / setup.capacity());
@@ -25,7 +25,7 @@ enum ServiceIncident implements Incident {
     SHORT_OUTAGE {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation run = outage(setup, seed, 38, Handler.Attempt::failsAtOnce);
+            IncidentSimulation run = outage(setup, seed, 38, Handler.Attempt::failsAtOnce);
             int succeeded = run.acknowledgements();
             while (run.acknowledgements() == succeeded && run.second() < START + 60) {
                 run.runUntil(run.second() + 0.01);
@@ -48,7 +48,8 @@ enum ServiceIncident implements Incident {
         public void run(Setup setup, long seed, Figures figures) {
             int end = START + 3 * 3_600;
             Handler handler = failing(START, end, Handler.Attempt::failsAtOnce);
-            Simulation run = new Simulation(setup, seed, handler, FEW_BUCKETS).withLoad(LOAD, START + TRAFFIC_SECONDS);
+            IncidentSimulation run =
+                    new IncidentSimulation(setup, seed, handler, FEW_BUCKETS).withLoad(LOAD, START + TRAFFIC_SECONDS);
             checkRecovery(run.runUntil(end), end, figures);
         }
     },
@@ -100,8 +101,8 @@ enum ServiceIncident implements Incident {
 
     private static final Map<Long, Integer> ATTEMPTS_WITHOUT_DETECTION = new HashMap<>();
 
-    private static Simulation longOutage(Setup setup, long seed, Map<String, Object> arguments) {
-        return new Simulation(setup, seed, failing(0, RETRIES_SECONDS, Handler.Attempt::failsAtOnce), arguments)
+    private static IncidentSimulation longOutage(Setup setup, long seed, Map<String, Object> arguments) {
+        return new IncidentSimulation(setup, seed, failing(0, RETRIES_SECONDS, Handler.Attempt::failsAtOnce), arguments)
                 .publishHealthy(1_500, 500)
                 .runUntil(RETRIES_SECONDS);
     }
@@ -109,7 +110,7 @@ enum ServiceIncident implements Incident {
     /** The retry delays decide this number, so one setup serves for all. */
     private static int attemptsWithoutDetection(long seed) {
         return ATTEMPTS_WITHOUT_DETECTION.computeIfAbsent(seed, unused -> {
-            Simulation run = longOutage(new Setup(1, 1, 20), seed, Map.of("x-outage-detection", false));
+            IncidentSimulation run = longOutage(new Setup(1, 1, 20), seed, Map.of("x-outage-detection", false));
             assertThat(run.ledger.deadGoodMessages())
                     .as("dead letters without detection")
                     .isEqualTo(500);
@@ -128,8 +129,8 @@ enum ServiceIncident implements Incident {
         return new Outcome(Result.NACK, 1_000 * (second - attempt.second()));
     }
 
-    private static Simulation outage(Setup setup, long seed, int seconds, Handler meanwhile) {
-        return new Simulation(setup, seed, failing(START, START + seconds, meanwhile))
+    private static IncidentSimulation outage(Setup setup, long seed, int seconds, Handler meanwhile) {
+        return new IncidentSimulation(setup, seed, failing(START, START + seconds, meanwhile))
                 .withLoad(LOAD, START + TRAFFIC_SECONDS)
                 .runUntil(START + seconds);
     }
@@ -139,7 +140,7 @@ enum ServiceIncident implements Incident {
     }
 
     /** The full rate begins with the first two seconds in which the fleet works at 90 % of its capacity. */
-    private static void checkRecovery(Simulation run, int returnSecond, Figures figures) {
+    private static void checkRecovery(IncidentSimulation run, int returnSecond, Figures figures) {
         run.finishBy(returnSecond + 60);
         double second = returnSecond;
         while (second < run.second() && run.throughput(second, second + 2) < 0.9 * run.setup.capacity()) {
@@ -150,10 +151,10 @@ enum ServiceIncident implements Incident {
     }
 
     /** The traffic needs half of the capacity that the service leaves. The period ends after a turn in which it works. */
-    private static Simulation flap(Setup setup, long seed, int turnSeconds, Figures figures) {
+    private static IncidentSimulation flap(Setup setup, long seed, int turnSeconds, Figures figures) {
         Handler flapping =
                 attempt -> (int) (attempt.second() / turnSeconds) % 2 == 1 ? attempt.failsAtOnce() : attempt.succeeds();
-        Simulation run = new Simulation(setup, seed, failing(0, FLAPPING_SECONDS, flapping))
+        IncidentSimulation run = new IncidentSimulation(setup, seed, failing(0, FLAPPING_SECONDS, flapping))
                 .withLoad(LOAD / 2, FLAPPING_SECONDS)
                 .runUntil(FLAPPING_SECONDS)
                 .finishBy(200);

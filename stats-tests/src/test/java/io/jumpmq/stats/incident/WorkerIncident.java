@@ -1,7 +1,7 @@
 package io.jumpmq.stats.incident;
 
-import static io.jumpmq.stats.incident.Simulation.RESTART_SECONDS;
-import static io.jumpmq.stats.incident.Simulation.TIMEOUT_SECONDS;
+import static io.jumpmq.stats.incident.IncidentSimulation.RESTART_SECONDS;
+import static io.jumpmq.stats.incident.IncidentSimulation.TIMEOUT_SECONDS;
 
 import io.jumpmq.stats.incident.Handler.Outcome;
 import io.jumpmq.stats.incident.Handler.Result;
@@ -19,11 +19,11 @@ enum WorkerIncident implements Incident {
     CRASH {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation busy = withBacklog(setup, seed, 8).restart(0, setup.workers() == 1 ? 0 : 4);
+            IncidentSimulation busy = withBacklog(setup, seed, 8).restart(0, setup.workers() == 1 ? 0 : 4);
             double others = Math.max(1, setup.workers() - 1) * setup.capacity() / setup.workers();
             figures.atLeast("use of the others", busy.finishBy(60).throughput(BUSY, BUSY + 4) / others, 0.9);
 
-            Simulation run = steady(setup, seed, Handler.HEALTHY).restart(0, RESTART_SECONDS);
+            IncidentSimulation run = steady(setup, seed, Handler.HEALTHY).restart(0, RESTART_SECONDS);
             compare(run, 0.9, setup.workers() == 1 ? RESTART_SECONDS + 0.5 : 0.2, figures);
             figures.atMost("counted failures", run.finishBy(60).highestFailureCount(), 0);
         }
@@ -33,7 +33,7 @@ enum WorkerIncident implements Incident {
     HANG {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation run = steady(setup, seed, HANGS).publishBad(1);
+            IncidentSimulation run = steady(setup, seed, HANGS).publishBad(1);
             if (setup.concurrency() > 1) {
                 compare(run, 0.9, 0.2, figures);
             } else {
@@ -48,7 +48,7 @@ enum WorkerIncident implements Incident {
     CRASH_LOOP {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation run = steady(setup, seed, RAISES).publishBad(1);
+            IncidentSimulation run = steady(setup, seed, RAISES).publishBad(1);
             while (!run.hasFailingKey() && run.second() < END) {
                 run.runUntil(run.second() + 0.1);
             }
@@ -64,7 +64,8 @@ enum WorkerIncident implements Incident {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
             int seconds = 2 * setup.workers() + 3;
-            Simulation busy = roll(withBacklog(setup, seed, seconds + 4)).finishBy(100);
+            IncidentSimulation busy =
+                    roll(withBacklog(setup, seed, seconds + 4)).finishBy(100);
             double running = 1 - (double) RESTART_SECONDS / seconds;
             double use = busy.throughput(BUSY, BUSY + seconds) / (running * setup.capacity());
             if (setup.prefetchesWholeBacklog()) {
@@ -73,12 +74,12 @@ enum WorkerIncident implements Incident {
                 figures.atLeast("use", use, 0.9);
             }
 
-            Simulation run = roll(steady(setup, seed, Handler.HEALTHY));
+            IncidentSimulation run = roll(steady(setup, seed, Handler.HEALTHY));
             compare(run, 0.9, setup.workers() == 1 ? RESTART_SECONDS + 0.5 : 0.3, figures);
             checkFailures(busy, run.finishBy(60), figures);
         }
 
-        private Simulation roll(Simulation run) {
+        private IncidentSimulation roll(IncidentSimulation run) {
             for (int worker = 0; worker < run.setup.workers(); worker++) {
                 run.restart(worker, RESTART_SECONDS).runUntil(run.second() + 2);
             }
@@ -90,22 +91,22 @@ enum WorkerIncident implements Incident {
     FLEET_STOP {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation busy = stop(withBacklog(setup, seed, 14)).finishBy(200);
-            Simulation coldStart = stop(new Simulation(setup, seed, Handler.HEALTHY).runUntil(BUSY))
-                    .publishHealthy((int) ((14 - BUSY) * setup.capacity()), Simulation.HEALTHY_KEYS)
+            IncidentSimulation busy = stop(withBacklog(setup, seed, 14)).finishBy(200);
+            IncidentSimulation coldStart = stop(new IncidentSimulation(setup, seed, Handler.HEALTHY).runUntil(BUSY))
+                    .publishHealthy((int) ((14 - BUSY) * setup.capacity()), IncidentSimulation.HEALTHY_KEYS)
                     .runUntil(BUSY + 15);
             double use = busy.throughput(BUSY + 5, BUSY + 15);
             figures.note("use", use / setup.capacity());
             figures.atLeast("against a cold start", use / coldStart.throughput(BUSY + 5, BUSY + 15), 0.9);
 
-            Simulation run = stop(steady(setup, seed, Handler.HEALTHY));
+            IncidentSimulation run = stop(steady(setup, seed, Handler.HEALTHY));
             // Suspects wait for the stop, for the 5 s of trials, and up to 1 s until they are offered again. Without a
             // prefetch limit, the first worker that returns also takes much of the backlog.
             compare(run, 0.9, setup.prefetch() == 0 ? 20 : 5 + 5 + 1, figures);
             checkFailures(busy, run.finishBy(60), figures);
         }
 
-        private Simulation stop(Simulation run) {
+        private IncidentSimulation stop(IncidentSimulation run) {
             for (int worker = 0; worker < run.setup.workers(); worker++) {
                 run.restart(worker, 5).runUntil(run.second() + 0.01);
             }
@@ -117,7 +118,7 @@ enum WorkerIncident implements Incident {
     POISON_KEYS {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation run = steady(setup, seed, REFUSES).publishBad(100);
+            IncidentSimulation run = steady(setup, seed, REFUSES).publishBad(100);
             compare(run, 0.9, 0.2, figures);
             run.shortenRetries().finishBy(200);
         }
@@ -127,9 +128,9 @@ enum WorkerIncident implements Incident {
     QUIET_QUEUE {
         @Override
         public void run(Setup setup, long seed, Figures figures) {
-            Simulation failing = new Simulation(setup, seed, REFUSES).publishBad(1);
+            IncidentSimulation failing = new IncidentSimulation(setup, seed, REFUSES).publishBad(1);
             figures.atMost("attempts", failing.finishBy(RETRIES_SECONDS).attempts() - 1, 20);
-            Simulation hanging = new Simulation(setup, seed, HANGS).publishBad(1);
+            IncidentSimulation hanging = new IncidentSimulation(setup, seed, HANGS).publishBad(1);
             figures.atMost("cancelled workers", hanging.finishBy(60).exits(), 2);
         }
     },
@@ -146,7 +147,7 @@ enum WorkerIncident implements Incident {
             Handler broken = attempt -> attempt.worker() == 0 && attempt.second() >= START && attempt.second() < END
                     ? attempt.failsAtOnce()
                     : attempt.succeeds();
-            Simulation run = steady(setup, seed, broken).runUntil(END);
+            IncidentSimulation run = steady(setup, seed, broken).runUntil(END);
             Control control = control(setup, seed);
             figures.atLeast("the others", (double) run.acknowledgementsOfOthers() / control.ofOthers(), 0.9);
             compare(run, 0.9, 5, figures);
@@ -170,30 +171,30 @@ enum WorkerIncident implements Incident {
 
     private static final Map<List<Object>, Control> CONTROLS = new HashMap<>();
 
-    private static Simulation steady(Setup setup, long seed, Handler handler) {
-        return new Simulation(setup, seed, handler).withLoad(LOAD, END).runUntil(START);
+    private static IncidentSimulation steady(Setup setup, long seed, Handler handler) {
+        return new IncidentSimulation(setup, seed, handler).withLoad(LOAD, END).runUntil(START);
     }
 
-    private static Simulation withBacklog(Setup setup, long seed, int secondsOfWork) {
-        return new Simulation(setup, seed, Handler.HEALTHY)
-                .publishHealthy((int) (secondsOfWork * setup.capacity()), Simulation.HEALTHY_KEYS)
+    private static IncidentSimulation withBacklog(Setup setup, long seed, int secondsOfWork) {
+        return new IncidentSimulation(setup, seed, Handler.HEALTHY)
+                .publishHealthy((int) (secondsOfWork * setup.capacity()), IncidentSimulation.HEALTHY_KEYS)
                 .runUntil(BUSY);
     }
 
     private static Control control(Setup setup, long seed) {
         return CONTROLS.computeIfAbsent(List.of(setup, seed), unused -> {
-            Simulation run = steady(setup, seed, Handler.HEALTHY).runUntil(END);
+            IncidentSimulation run = steady(setup, seed, Handler.HEALTHY).runUntil(END);
             return new Control(run.throughput(START, END), run.p99(START, END), run.acknowledgementsOfOthers());
         });
     }
 
     /** A worker that stops during a trial fails its suspect. That must not happen to a message twice. */
-    private static void checkFailures(Simulation busy, Simulation steady, Figures figures) {
+    private static void checkFailures(IncidentSimulation busy, IncidentSimulation steady, Figures figures) {
         figures.atMost("counted failures", Math.max(busy.highestFailureCount(), steady.highestFailureCount()), 1);
     }
 
     /** Checks the healthy keys' throughput as a share of the control run's, and how many seconds their p99 rises. */
-    private static void compare(Simulation run, double minThroughput, double maxRise, Figures figures) {
+    private static void compare(IncidentSimulation run, double minThroughput, double maxRise, Figures figures) {
         Control control = control(run.setup, run.seed);
         run.runUntil(END);
         figures.atLeast("throughput", run.throughput(START, END) / control.throughput(), minThroughput);

@@ -1,7 +1,7 @@
 package io.jumpmq.stats.tenant;
 
-import static io.jumpmq.stats.tenant.Simulation.SMALL;
-import static io.jumpmq.stats.tenant.Simulation.TENANTS;
+import static io.jumpmq.stats.tenant.TenantSimulation.SMALL;
+import static io.jumpmq.stats.tenant.TenantSimulation.TENANTS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * One tenant publishes many messages at once, while small tenants use half of the capacity.
  *
  * @param cost how many times as long the flood's messages take as the others
- * @param p99Seconds the target for the small tenants with the {@linkplain Fleet#USUAL usual fleet}
+ * @param p99Seconds the target for the small tenants with the {@linkplain TenantFleet#USUAL usual fleet}
  */
 record Flood(int messages, int keys, int cost, double p99Seconds) {
     static final Flood MANY_KEYS = new Flood(30_000, 10_000, 1, 1);
@@ -28,8 +28,8 @@ record Flood(int messages, int keys, int cost, double p99Seconds) {
         return new Flood(messages / 5, keys, cost, p99Seconds);
     }
 
-    void run(Fleet fleet, long seed, Figures figures) {
-        Simulation run = warmedUp(fleet, seed).withCost(TENANT, cost);
+    void run(TenantFleet fleet, long seed, Figures figures) {
+        TenantSimulation run = warmedUp(fleet, seed).withCost(TENANT, cost);
         double start = run.second();
         run.flood(TENANT, messages, keys);
         double end = run.runUntilLeft(TENANT, 0);
@@ -51,21 +51,21 @@ record Flood(int messages, int keys, int cost, double p99Seconds) {
      * Longer work lengthens the target. So do a round trip and a batch, because a consumer must hold enough messages to
      * cover them, and no message overtakes those.
      */
-    private double target(Fleet fleet) {
+    private double target(TenantFleet fleet) {
         double heldMillis = fleet.roundTripMillis() + (fleet.batch() - 1) * fleet.workMillis();
         return Math.max(p99Seconds, 15 * fleet.workMillis() / 1_000) + 4 * heldMillis / 1_000;
     }
 
     /** The usual fleet has run for 10 s. */
-    private static Simulation warmedUp(Fleet fleet, long seed) {
-        return new Simulation(fleet, seed, TENANTS)
+    private static TenantSimulation warmedUp(TenantFleet fleet, long seed) {
+        return new TenantSimulation(fleet, seed, TENANTS)
                 .withSmallTenants(0.5)
                 .runFor(Math.max(6_000 / fleet.capacity(), 12 * fleet.workMillis() / 1_000));
     }
 
     /** One member slows down during a flood, so much that it cannot even serve its small tenants. */
-    static void withSlowMember(Fleet fleet, double speed, long seed, Figures figures) {
-        Simulation run =
+    static void withSlowMember(TenantFleet fleet, double speed, long seed, Figures figures) {
+        TenantSimulation run =
                 warmedUp(fleet, seed).flood(TENANT, 15_000, MANY_KEYS.keys).runFor(2);
         double start = run.second();
         run.workers.get(0).setSpeed(speed);
@@ -80,8 +80,8 @@ record Flood(int messages, int keys, int cost, double p99Seconds) {
     }
 
     /** In a queue without tenants, one key has a backlog of 20 s, and another key of its bucket gets a few messages. */
-    static void onOneKey(Fleet fleet, long seed, Figures figures) {
-        Simulation run = new Simulation(fleet, seed, Map.of()).flood("hot", 1_000, 1);
+    static void onOneKey(TenantFleet fleet, long seed, Figures figures) {
+        TenantSimulation run = new TenantSimulation(fleet, seed, Map.of()).flood("hot", 1_000, 1);
         int bucket = bucketOf(run.keyOf("hot", 0));
         int neighbour = IntStream.iterate(0, key -> key + 1)
                 .filter(key -> bucketOf(run.keyOf("small", key)) == bucket)

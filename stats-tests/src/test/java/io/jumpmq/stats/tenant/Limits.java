@@ -1,8 +1,8 @@
 package io.jumpmq.stats.tenant;
 
-import static io.jumpmq.stats.tenant.Simulation.ALL;
-import static io.jumpmq.stats.tenant.Simulation.SMALL;
-import static io.jumpmq.stats.tenant.Simulation.TENANTS;
+import static io.jumpmq.stats.tenant.TenantSimulation.ALL;
+import static io.jumpmq.stats.tenant.TenantSimulation.SMALL;
+import static io.jumpmq.stats.tenant.TenantSimulation.TENANTS;
 
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.stats.simulation.Figures;
@@ -24,8 +24,9 @@ final class Limits {
     private Limits() {}
 
     /** One tenant has a backlog, under the rate that this argument sets. */
-    static void rate(Fleet fleet, String argument, long seed, Figures figures) {
-        Simulation run = new Simulation(fleet, seed, Map.of("x-tenant-word", 1, argument, PER_SECOND + "/s"))
+    static void rate(TenantFleet fleet, String argument, long seed, Figures figures) {
+        TenantSimulation run = new TenantSimulation(
+                        fleet, seed, Map.of("x-tenant-word", 1, argument, PER_SECOND + "/s"))
                 .flood("a", 10 * PER_SECOND, 100_000)
                 .finish();
         long[] millis = run.ledger.deliveryMillis(ALL);
@@ -43,9 +44,10 @@ final class Limits {
 
     /** Compares a restrained tenant's flood with a run without it. The tenant may use up to one consumer. */
     static void restrained(Restraint restraint, long seed, Figures figures) {
-        Simulation control =
-                new Simulation(Fleet.USUAL, seed, TENANTS).withSmallTenants(0.5).runFor(5);
-        Simulation run = new Simulation(Fleet.USUAL, seed, TENANTS)
+        TenantSimulation control = new TenantSimulation(TenantFleet.USUAL, seed, TENANTS)
+                .withSmallTenants(0.5)
+                .runFor(5);
+        TenantSimulation run = new TenantSimulation(TenantFleet.USUAL, seed, TENANTS)
                 .override(new TenantOverride("big", restraint.rule, restraint.value))
                 .withSmallTenants(0.5)
                 .runFor(5)
@@ -64,7 +66,7 @@ final class Limits {
         figures.note("without the flood", p99Without);
     }
 
-    private static int mostNeededConsumers(Simulation run) {
+    private static int mostNeededConsumers(TenantSimulation run) {
         int most = 0;
         for (int second = 0; second < SECONDS; second++) {
             most = Math.max(most, run.runFor(1).figures().verdict().neededConsumers());

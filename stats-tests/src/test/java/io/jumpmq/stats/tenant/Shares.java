@@ -1,7 +1,7 @@
 package io.jumpmq.stats.tenant;
 
-import static io.jumpmq.stats.tenant.Simulation.ALL;
-import static io.jumpmq.stats.tenant.Simulation.TENANTS;
+import static io.jumpmq.stats.tenant.TenantSimulation.ALL;
+import static io.jumpmq.stats.tenant.TenantSimulation.TENANTS;
 
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.stats.simulation.Figures;
@@ -14,9 +14,9 @@ final class Shares {
     private Shares() {}
 
     /** Three tenants with the weights 1, 1 and 2. The third publishes last. */
-    static void byWeight(Fleet fleet, long seed, Figures figures) {
+    static void byWeight(TenantFleet fleet, long seed, Figures figures) {
         int messages = fleet.handlers() == 1 ? 3_000 : 10_000;
-        Simulation run = new Simulation(fleet, seed, TENANTS)
+        TenantSimulation run = new TenantSimulation(fleet, seed, TENANTS)
                 .override(new TenantOverride("c", TenantOverride.Rule.WEIGHT, "2"))
                 .flood("a", messages, KEYS)
                 .flood("b", messages, KEYS)
@@ -36,8 +36,8 @@ final class Shares {
     }
 
     /** Two tenants with 500 keys each, of which one has messages that take ten times as long. */
-    static void byTime(Fleet fleet, long seed, Figures figures) {
-        Simulation run = new Simulation(fleet, seed, TENANTS)
+    static void byTime(TenantFleet fleet, long seed, Figures figures) {
+        TenantSimulation run = new TenantSimulation(fleet, seed, TENANTS)
                 .withCost("costly", 10)
                 .flood("cheap", 20_000, 500)
                 .flood("costly", 2_500, 500)
@@ -48,21 +48,21 @@ final class Shares {
     }
 
     /** Compares the rate with that of a queue without tenants, from the moment at which the consumers start. */
-    static void ofLoneTenant(Fleet fleet, long seed, Figures figures) {
-        double ratio = secondsForBacklog(new Simulation(fleet, seed, Map.of()))
-                / secondsForBacklog(new Simulation(fleet, seed, TENANTS));
+    static void ofLoneTenant(TenantFleet fleet, long seed, Figures figures) {
+        double ratio = secondsForBacklog(new TenantSimulation(fleet, seed, Map.of()))
+                / secondsForBacklog(new TenantSimulation(fleet, seed, TENANTS));
         figures.atLeast("share of the rate without tenants", ratio, 0.9);
     }
 
-    private static double secondsForBacklog(Simulation run) {
+    private static double secondsForBacklog(TenantSimulation run) {
         double seconds = run.flood("a", 60_000, KEYS).runUntilLeft("a", KEYS);
         run.finish();
         return seconds;
     }
 
     /** A lone tenant's messages suddenly take ten times as long, which must not be mistaken for waiting. */
-    static void withSlowerService(Fleet fleet, long seed, Figures figures) {
-        Simulation run = new Simulation(fleet, seed, TENANTS).flood("a", 40_000, 2 * KEYS);
+    static void withSlowerService(TenantFleet fleet, long seed, Figures figures) {
+        TenantSimulation run = new TenantSimulation(fleet, seed, TENANTS).flood("a", 40_000, 2 * KEYS);
         double start = run.runUntilLeft("a", 38_000);
         double change = run.runUntilLeft("a", 30_000);
         run.workers.forEach(worker -> worker.setSpeed(0.1));

@@ -1,10 +1,10 @@
 package io.jumpmq.stats.tenant;
 
-import static io.jumpmq.stats.tenant.Fleet.USUAL;
-import static io.jumpmq.stats.tenant.Fleet.Work.CONSTANT;
-import static io.jumpmq.stats.tenant.Fleet.Work.EXPONENTIAL;
-import static io.jumpmq.stats.tenant.Fleet.Work.JITTERED;
-import static io.jumpmq.stats.tenant.Fleet.concurrent;
+import static io.jumpmq.stats.tenant.TenantFleet.USUAL;
+import static io.jumpmq.stats.tenant.TenantFleet.Work.CONSTANT;
+import static io.jumpmq.stats.tenant.TenantFleet.Work.EXPONENTIAL;
+import static io.jumpmq.stats.tenant.TenantFleet.Work.JITTERED;
+import static io.jumpmq.stats.tenant.TenantFleet.concurrent;
 
 import io.jumpmq.broker.catalog.TenantOverride.Rule;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -20,19 +20,19 @@ import org.junit.jupiter.api.Test;
 /** Checks that tenants and keys take turns, and prints the figures in docs/internals/turns.md. */
 @Tag("slow")
 class TenantTargetsTest {
-    private static final List<Fleet> ONE = List.of(USUAL);
-    private static final List<Fleet> PREFETCHES =
+    private static final List<TenantFleet> ONE = List.of(USUAL);
+    private static final List<TenantFleet> PREFETCHES =
             List.of(USUAL.withPrefetch(1), USUAL.withPrefetch(250), USUAL.withPrefetch(0));
-    private static final List<Fleet> BALANCES =
+    private static final List<TenantFleet> BALANCES =
             List.of(USUAL.withBalance(Balance.KEYS), USUAL.withBalance(Balance.LOAD), USUAL.withBalance(Balance.FREE));
-    private static final List<Fleet> DELAYED_ACKS = List.of(
+    private static final List<TenantFleet> DELAYED_ACKS = List.of(
             USUAL.withRoundTrip(50),
             USUAL.withPrefetch(0).withRoundTrip(200),
             USUAL.withPrefetch(0).withBatch(10),
             USUAL.withPrefetch(250).withBatch(50));
 
     /** About 1,000 handlers. Between them, these have each kind of work in one consumer and in twelve. */
-    private static final List<Fleet> CONCURRENT = List.of(
+    private static final List<TenantFleet> CONCURRENT = List.of(
             concurrent(1, 1_000, CONSTANT, 20),
             concurrent(12, 84, CONSTANT, 1_000),
             concurrent(1, 1_000, JITTERED, 1_000),
@@ -40,7 +40,7 @@ class TenantTargetsTest {
             concurrent(1, 1_000, EXPONENTIAL, 1_000),
             concurrent(12, 84, EXPONENTIAL, 20));
 
-    private static final List<Fleet> LONG_WORK =
+    private static final List<TenantFleet> LONG_WORK =
             CONCURRENT.stream().filter(fleet -> fleet.workMillis() == 1_000).toList();
 
     @Test
@@ -104,7 +104,7 @@ class TenantTargetsTest {
 
     @Test
     void aRateIsUsedAndNeverExceeded() throws IOException {
-        List<Fleet> fleets =
+        List<TenantFleet> fleets =
                 join(ONE, PREFETCHES, List.of(USUAL.withRoundTrip(50), concurrent(1, 1_000, EXPONENTIAL, 1_000)));
         check("delivery-rate", fleets, (fleet, seed, figures) -> Limits.rate(fleet, "x-delivery-rate", seed, figures));
         check("tenant-rate", fleets, (fleet, seed, figures) -> Limits.rate(fleet, "x-tenant-rate", seed, figures));
@@ -123,7 +123,7 @@ class TenantTargetsTest {
 
     @Test
     void aKeysBacklogDelaysNoOtherKeyOfItsBucket() throws IOException {
-        List<Fleet> fleets = new ArrayList<>();
+        List<TenantFleet> fleets = new ArrayList<>();
         for (int handlers : List.of(1, 100)) {
             List.of(1, 20, 0)
                     .forEach(prefetch ->
@@ -133,9 +133,9 @@ class TenantTargetsTest {
     }
 
     @SafeVarargs
-    private static List<Fleet> join(List<Fleet>... lists) {
-        List<Fleet> all = new ArrayList<>();
-        for (List<Fleet> list : lists) {
+    private static List<TenantFleet> join(List<TenantFleet>... lists) {
+        List<TenantFleet> all = new ArrayList<>();
+        for (List<TenantFleet> list : lists) {
             all.addAll(list);
         }
         return all;

@@ -1,9 +1,9 @@
 package io.jumpmq.stats.tenant;
 
-import static io.jumpmq.stats.tenant.Fleet.Work.JITTERED;
-import static io.jumpmq.stats.tenant.Fleet.concurrent;
-import static io.jumpmq.stats.tenant.Simulation.ALL;
-import static io.jumpmq.stats.tenant.Simulation.TENANTS;
+import static io.jumpmq.stats.tenant.TenantFleet.Work.JITTERED;
+import static io.jumpmq.stats.tenant.TenantFleet.concurrent;
+import static io.jumpmq.stats.tenant.TenantSimulation.ALL;
+import static io.jumpmq.stats.tenant.TenantSimulation.TENANTS;
 
 import io.jumpmq.stats.simulation.Figures;
 import java.io.IOException;
@@ -20,21 +20,21 @@ class WindowTargetsTest {
 
     @Test
     void aFirstBatchFillsAtOnceWithAStatedConcurrency() throws IOException {
-        Fleet fleet = concurrent(1, 1, JITTERED, 1_000_000);
+        TenantFleet fleet = concurrent(1, 1, JITTERED, 1_000_000);
         TenantTargetsTest.check(
                 "first-batch", STARTS, (start, seed, figures) -> start(fleet, start, 50, seed, figures));
     }
 
     @Test
     void aThousandHandlersStartAtOnceWithAStatedConcurrency() throws IOException {
-        Fleet fleet = concurrent(1, 1_000, JITTERED, 30_000);
+        TenantFleet fleet = concurrent(1, 1_000, JITTERED, 30_000);
         TenantTargetsTest.check(
                 "first-jobs", STARTS, (start, seed, figures) -> start(fleet, start, 1_000, seed, figures));
     }
 
     /** Measures the time until a consumer has this many messages. */
-    private static void start(Fleet fleet, Start start, int messages, long seed, Figures figures) {
-        Simulation run = new Simulation(
+    private static void start(TenantFleet fleet, Start start, int messages, long seed, Figures figures) {
+        TenantSimulation run = new TenantSimulation(
                         fleet, seed, start.hasTenants ? TENANTS : Map.of(), start.statesConcurrency ? messages : 0)
                 .flood("a", 10 * messages, 100_000);
         while (run.queue.unacknowledged() < messages && run.second() < 600) {
@@ -46,7 +46,7 @@ class WindowTargetsTest {
     @Test
     void aWorkerThatHangsWithoutAPrefetchLimitHoldsFewMessages() throws IOException {
         TenantTargetsTest.check("hang", List.of(concurrent(3, 1, JITTERED, 20)), (fleet, seed, figures) -> {
-            Simulation run = new Simulation(fleet, seed, Map.of());
+            TenantSimulation run = new TenantSimulation(fleet, seed, Map.of());
             for (int message = 0; message < 5_000; message++) {
                 run.workers.get(0).setSpeed(run.second() < 20 ? 1 : 0);
                 run.flood("a", 1, 20_000).runFor(0.02);

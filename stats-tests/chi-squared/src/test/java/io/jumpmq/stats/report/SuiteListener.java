@@ -11,11 +11,11 @@ import org.junit.platform.launcher.TestPlan;
 /** Collects the outcome of each test, and writes the {@link Summary} at the end. JUnit loads it as a service. */
 public final class SuiteListener implements TestExecutionListener {
     /** The reports of the running test. The tests run one at a time, on one thread. */
-    private static final List<Report> PUBLISHED = new ArrayList<>();
+    private static final List<UniformityResults> PUBLISHED = new ArrayList<>();
 
     private final List<Summary.Row> rows = new ArrayList<>();
 
-    static void published(Report report) {
+    static void published(UniformityResults report) {
         PUBLISHED.add(report);
     }
 
@@ -39,8 +39,8 @@ public final class SuiteListener implements TestExecutionListener {
     public void testPlanExecutionFinished(TestPlan plan) {
         if (!rows.isEmpty()) {
             Summary summary = new Summary(rows);
-            Report.save("summary.txt", summary.table());
-            Report.save("index.html", summary.page());
+            UniformityResults.save("summary.txt", summary.table());
+            UniformityResults.save("index.html", summary.page());
         }
     }
 }

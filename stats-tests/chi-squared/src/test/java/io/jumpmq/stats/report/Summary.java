@@ -36,7 +36,7 @@ record Summary(List<Row> rows) {
             """;
 
     /** One test, with the reports that it has published. */
-    record Row(String method, boolean passed, List<Report> reports) {
+    record Row(String method, boolean passed, List<UniformityResults> reports) {
         private List<String> cells() {
             List<String> cells = new ArrayList<>(List.of(sentence()));
             cells.addAll(reports.stream()

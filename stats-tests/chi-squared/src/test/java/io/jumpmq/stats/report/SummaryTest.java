@@ -11,7 +11,8 @@ class SummaryTest {
 
     @Test
     void oneFailedTestFailsThePageAndIsNamedInTheTable() {
-        Report report = new Report("r", "").with(new Report.Cases(702, 3.5e-12, 4.3e-10));
+        UniformityResults report =
+                new UniformityResults("r", "").with(new UniformityResults.Cases(702, 3.5e-12, 4.3e-10));
         Summary.Row passed = new Summary.Row("aBiasOf21BitsIsDetected", true, List.of());
         Summary summary = new Summary(List.of(new Summary.Row("keysSpreadEvenly", false, List.of(report)), passed));
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Accounts for every message by its position in the queue, and checks each key's order at each delivery. */
-final class Ledger {
+final class IncidentLedger {
     /** What a message is to an incident. */
     enum Kind {
         HEALTHY,
@@ -21,7 +21,7 @@ final class Ledger {
         final Kind kind;
         final @Nullable Entry previousOfKey;
 
-        /** Its number in {@link Ledger#healthy}. */
+        /** Its number in {@link IncidentLedger#healthy}. */
         final int number;
 
         boolean hasLeft;

@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
  * @param workMillis the mean processing time
  * @param batch a consumer acknowledges once it has processed this many messages, or has been idle for a while
  */
-record Fleet(
+record TenantFleet(
         int consumers,
         int handlers,
         int prefetch,
@@ -22,7 +22,7 @@ record Fleet(
         int batch,
         Balance balance) {
     /** Twelve consumers with one thread and a prefetch of 20, which need 20 ms for a message. */
-    static final Fleet USUAL = new Fleet(12, 1, 20, Work.EXPONENTIAL, 20, 0, 1, Balance.AUTO);
+    static final TenantFleet USUAL = new TenantFleet(12, 1, 20, Work.EXPONENTIAL, 20, 0, 1, Balance.AUTO);
 
     /** The distribution of the processing times. */
     enum Work {
@@ -42,24 +42,24 @@ record Fleet(
     }
 
     /** Consumers without a prefetch limit. */
-    static Fleet concurrent(int consumers, int handlers, Work work, double workMillis) {
-        return new Fleet(consumers, handlers, 0, work, workMillis, 0, 1, Balance.AUTO);
+    static TenantFleet concurrent(int consumers, int handlers, Work work, double workMillis) {
+        return new TenantFleet(consumers, handlers, 0, work, workMillis, 0, 1, Balance.AUTO);
     }
 
-    Fleet withPrefetch(int limit) {
-        return new Fleet(consumers, handlers, limit, work, workMillis, roundTripMillis, batch, balance);
+    TenantFleet withPrefetch(int limit) {
+        return new TenantFleet(consumers, handlers, limit, work, workMillis, roundTripMillis, batch, balance);
     }
 
-    Fleet withRoundTrip(double millis) {
-        return new Fleet(consumers, handlers, prefetch, work, workMillis, millis, batch, balance);
+    TenantFleet withRoundTrip(double millis) {
+        return new TenantFleet(consumers, handlers, prefetch, work, workMillis, millis, batch, balance);
     }
 
-    Fleet withBatch(int messages) {
-        return new Fleet(consumers, handlers, prefetch, work, workMillis, roundTripMillis, messages, balance);
+    TenantFleet withBatch(int messages) {
+        return new TenantFleet(consumers, handlers, prefetch, work, workMillis, roundTripMillis, messages, balance);
     }
 
-    Fleet withBalance(Balance mode) {
-        return new Fleet(consumers, handlers, prefetch, work, workMillis, roundTripMillis, batch, mode);
+    TenantFleet withBalance(Balance mode) {
+        return new TenantFleet(consumers, handlers, prefetch, work, workMillis, roundTripMillis, batch, mode);
     }
 
     /** The most messages that the fleet can process in a second. */

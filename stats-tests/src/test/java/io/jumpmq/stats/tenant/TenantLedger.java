@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Records the times of every message, and checks each key's order at each delivery. */
-final class Ledger {
+final class TenantLedger {
     private static final class Entry {
         final String tenant;
         final @Nullable Entry previousOfKey;

@@ -28,7 +28,7 @@ import java.util.SplittableRandom;
  * The production queue with its publisher and workers. The queue is declared with {@code x-queue-type=elastic}, a
  * dead-letter exchange and a consumer timeout. Two simulations with one seed get the same messages at the same times.
  */
-final class Simulation {
+final class IncidentSimulation {
     static final int TIMEOUT_SECONDS = 10;
 
     /** A supervisor starts a worker again this long after it has exited by itself. */
@@ -61,12 +61,12 @@ final class Simulation {
     final long seed;
     final MessageQueue queue;
     final Timeline time;
-    final Ledger ledger = new Ledger();
+    final IncidentLedger ledger = new IncidentLedger();
 
     private final Handler handler;
     private final SplittableRandom arrivals;
     private final SplittableRandom durations;
-    private final Worker[] workers;
+    private final IncidentWorker[] workers;
     private final int[] acknowledgements;
 
     private int badKeys;
@@ -74,12 +74,12 @@ final class Simulation {
     private int exits;
     private int highestFailureCount;
 
-    Simulation(Setup setup, long seed, Handler handler) {
+    IncidentSimulation(Setup setup, long seed, Handler handler) {
         this(setup, seed, handler, Map.of());
     }
 
     /** @param arguments further arguments of the queue */
-    Simulation(Setup setup, long seed, Handler handler, Map<String, Object> arguments) {
+    IncidentSimulation(Setup setup, long seed, Handler handler, Map<String, Object> arguments) {
         this.setup = setup;
         this.seed = seed;
         this.handler = handler;
@@ -87,7 +87,7 @@ final class Simulation {
         this.durations = arrivals.split();
         this.queue = new MessageQueue("q", settings(arguments), new DeadLetters(), VolatileLog.INSTANCE, 0);
         this.time = new Timeline(queue);
-        this.workers = new Worker[setup.workers()];
+        this.workers = new IncidentWorker[setup.workers()];
         this.acknowledgements = new int[setup.workers()];
         for (int number = 0; number < workers.length; number++) {
             start(number);
@@ -118,10 +118,10 @@ final class Simulation {
     // Publishing.
 
     /** Publishes messages of healthy keys at random times from now on, at this share of the fleet's capacity. */
-    Simulation withLoad(double share, double untilSecond) {
+    IncidentSimulation withLoad(double share, double untilSecond) {
         time.after(arrivals.nextExponential() * 1_000 / (share * setup.capacity()), () -> {
             if (second() < untilSecond) {
-                publish(arrivals.nextInt(HEALTHY_KEYS), Ledger.Kind.HEALTHY);
+                publish(arrivals.nextInt(HEALTHY_KEYS), IncidentLedger.Kind.HEALTHY);
                 withLoad(share, untilSecond);
             }
         });
@@ -129,23 +129,23 @@ final class Simulation {
     }
 
     /** Publishes messages at once, for each of the first healthy keys in turn. */
-    Simulation publishHealthy(int messages, int keys) {
+    IncidentSimulation publishHealthy(int messages, int keys) {
         for (int message = 0; message < messages; message++) {
-            publish(message % keys, Ledger.Kind.HEALTHY);
+            publish(message % keys, IncidentLedger.Kind.HEALTHY);
         }
         return this;
     }
 
     /** Publishes a bad message and then a good one, for each of this many new keys. */
-    Simulation publishBad(int keys) {
+    IncidentSimulation publishBad(int keys) {
         for (int key = 0; key < keys; key++) {
-            publish(HEALTHY_KEYS + badKeys, Ledger.Kind.BAD);
-            publish(HEALTHY_KEYS + badKeys++, Ledger.Kind.BEHIND_BAD);
+            publish(HEALTHY_KEYS + badKeys, IncidentLedger.Kind.BAD);
+            publish(HEALTHY_KEYS + badKeys++, IncidentLedger.Kind.BEHIND_BAD);
         }
         return this;
     }
 
-    private void publish(int key, Ledger.Kind kind) {
+    private void publish(int key, IncidentLedger.Kind kind) {
         ledger.published(key, kind, time.now());
         byte[] name = (seed + "-" + key).getBytes(UTF_8);
         queue.publish(
@@ -155,12 +155,12 @@ final class Simulation {
     // The workers.
 
     private void start(int worker) {
-        workers[worker] = new Worker(this, worker);
+        workers[worker] = new IncidentWorker(this, worker);
         workers[worker].start();
     }
 
     /** Stops a worker without letting it finish anything, and starts it again later. */
-    Simulation restart(int worker, double afterSeconds) {
+    IncidentSimulation restart(int worker, double afterSeconds) {
         workers[worker].exit();
         time.after(1_000 * afterSeconds, () -> start(worker));
         return this;
@@ -186,12 +186,12 @@ final class Simulation {
     // Running.
 
     /** Limits retry delays to 2 s from now on, so that bad messages reach the delivery limit without an idle hour. */
-    Simulation shortenRetries() {
+    IncidentSimulation shortenRetries() {
         queue.update(settings(Map.of("x-delayed-retry-max", 2_000L)), time.millis());
         return this;
     }
 
-    Simulation runUntil(double second) {
+    IncidentSimulation runUntil(double second) {
         time.runUntil(second);
         return this;
     }
@@ -200,7 +200,7 @@ final class Simulation {
      * Runs until the queue is empty, which it must be by this time. Every good message must have been acknowledged, and
      * every bad one dead-lettered.
      */
-    Simulation finishBy(double second) {
+    IncidentSimulation finishBy(double second) {
         while (ledger.remaining() > 0 && second() < second) {
             runUntil(second() + 1);
         }

@@ -18,12 +18,12 @@ import java.util.Map;
  * One process of a worker from its start to its exit, together with the broker's session for it. The session applies
  * the consumer timeout as {@code OverdueDeliveries} does.
  */
-final class Worker implements ConsumerEndpoint {
+final class IncidentWorker implements ConsumerEndpoint {
     private static final int SESSION_TICK_MILLIS = 100;
 
     private record Received(long tag, Delivery delivery, long millis) {}
 
-    private final Simulation simulation;
+    private final IncidentSimulation simulation;
     private final MessageQueue queue;
     private final Timeline time;
     private final int number;
@@ -38,7 +38,7 @@ final class Worker implements ConsumerEndpoint {
     private int idleHandlers;
     private boolean hasExited;
 
-    Worker(Simulation simulation, int number) {
+    IncidentWorker(IncidentSimulation simulation, int number) {
         this.simulation = simulation;
         this.queue = simulation.queue;
         this.time = simulation.time;

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /** Each bucket's true share of the messages, from which arrivals are drawn. */
-final class Workload {
+final class BucketShares {
     static final int BUCKETS = 4096;
     private static final int KEYS = 100_000;
 
@@ -17,7 +17,7 @@ final class Workload {
      */
     private final int[] starts = new int[BUCKETS];
 
-    private Workload(double[] weights) {
+    private BucketShares(double[] weights) {
         double total = Arrays.stream(weights).sum();
         shares = Arrays.stream(weights).map(weight -> weight / total).toArray();
         sums = shares.clone();
@@ -33,20 +33,20 @@ final class Workload {
      * A workload in which the key of rank n has the weight 1/n<sup>exponent</sup>. The seed alone decides the keys'
      * buckets.
      */
-    static Workload zipf(double exponent, long seed) {
+    static BucketShares zipf(double exponent, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         double[] weights = new double[BUCKETS];
         for (int rank = 1; rank <= KEYS; rank++) {
             weights[random.nextInt(BUCKETS)] += Math.pow(rank, -exponent);
         }
-        return new Workload(weights);
+        return new BucketShares(weights);
     }
 
     /** Returns a copy with additional messages, spread evenly over these buckets. */
-    Workload plus(double share, int[] buckets) {
+    BucketShares plus(double share, int[] buckets) {
         double[] weights = shares.clone();
         Arrays.stream(buckets).forEach(bucket -> weights[bucket] += share / buckets.length);
-        return new Workload(weights);
+        return new BucketShares(weights);
     }
 
     double share(int bucket) {

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
  * The production queue with its publishers and consumers. The first word of a key is its tenant. Two simulations with one
  * seed get the same messages at the same times.
  */
-final class Simulation {
+final class TenantSimulation {
     static final Map<String, Object> TENANTS = Map.of("x-tenant-word", 1);
     static final Predicate<String> SMALL = tenant -> tenant.startsWith("small");
     static final Predicate<String> ALL = tenant -> true;
@@ -51,11 +51,11 @@ final class Simulation {
         public void unused(UnusedReason reason) {}
     }
 
-    final Fleet fleet;
+    final TenantFleet fleet;
     final MessageQueue queue;
     final Timeline time;
-    final Ledger ledger = new Ledger();
-    final List<Worker> workers = new ArrayList<>();
+    final TenantLedger ledger = new TenantLedger();
+    final List<TenantWorker> workers = new ArrayList<>();
 
     private final long seed;
     private final FieldTable arguments;
@@ -66,12 +66,12 @@ final class Simulation {
     private boolean isPublishing = true;
 
     /** @param further the queue's arguments apart from its type and {@code x-balance} */
-    Simulation(Fleet fleet, long seed, Map<String, Object> further) {
+    TenantSimulation(TenantFleet fleet, long seed, Map<String, Object> further) {
         this(fleet, seed, further, 0);
     }
 
     /** @param concurrency each consumer's {@code x-concurrency}; 0 for none */
-    Simulation(Fleet fleet, long seed, Map<String, Object> further, int concurrency) {
+    TenantSimulation(TenantFleet fleet, long seed, Map<String, Object> further, int concurrency) {
         this.fleet = fleet;
         this.seed = seed;
         this.arguments = FieldTable.of(further)
@@ -83,7 +83,7 @@ final class Simulation {
         this.queue = new MessageQueue("q", settings(List.of()), new NoOutput(), VolatileLog.INSTANCE, 0);
         this.time = new Timeline(queue);
         for (int number = 0; number < fleet.consumers(); number++) {
-            workers.add(new Worker(this, number, concurrency));
+            workers.add(new TenantWorker(this, number, concurrency));
             queue.join(workers.get(number).consumer, 0);
         }
         queue.tick(0);
@@ -101,7 +101,7 @@ final class Simulation {
     }
 
     /** Replaces all overrides. */
-    Simulation override(TenantOverride... overrides) {
+    TenantSimulation override(TenantOverride... overrides) {
         queue.update(settings(List.of(overrides)), time.millis());
         return this;
     }
@@ -109,7 +109,7 @@ final class Simulation {
     // Publishing.
 
     /** From now on, 500 small tenants with 10 keys each publish at random times, at this share of the capacity. */
-    Simulation withSmallTenants(double share) {
+    TenantSimulation withSmallTenants(double share) {
         time.after(arrivals.nextExponential() * 1_000 / (share * fleet.capacity()), () -> {
             if (isPublishing) {
                 publish("small" + arrivals.nextInt(SMALL_TENANTS), arrivals.nextInt(KEYS_OF_SMALL_TENANT));
@@ -120,7 +120,7 @@ final class Simulation {
     }
 
     /** Publishes a tenant's messages at once, on random keys. */
-    Simulation flood(String tenant, int messages, int keys) {
+    TenantSimulation flood(String tenant, int messages, int keys) {
         for (int message = 0; message < messages; message++) {
             publish(tenant, floods.nextInt(keys));
         }
@@ -139,7 +139,7 @@ final class Simulation {
     }
 
     /** Makes a tenant's messages take this multiple of the usual time. */
-    Simulation withCost(String tenant, double cost) {
+    TenantSimulation withCost(String tenant, double cost) {
         costs.put(tenant, cost);
         return this;
     }
@@ -151,7 +151,7 @@ final class Simulation {
 
     // Running.
 
-    Simulation runFor(double seconds) {
+    TenantSimulation runFor(double seconds) {
         time.runUntil(second() + seconds);
         return this;
     }
@@ -170,7 +170,7 @@ final class Simulation {
     }
 
     /** Stops the publishers, and checks that every message is acknowledged in the end. */
-    Simulation finish() {
+    TenantSimulation finish() {
         isPublishing = false;
         runUntil(ledger::isAllAcknowledged);
         assertThat(queue.ready() + queue.unacknowledged())

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** A test's readable results, which are printed and saved under {@code target/uniformity/}. */
-public final class Report {
+public final class UniformityResults {
     static final Path FOLDER = Path.of("target", "uniformity");
 
     /**
@@ -25,25 +25,25 @@ public final class Report {
     private final List<Chart> charts = new ArrayList<>();
     private Optional<Cases> cases = Optional.empty();
 
-    public Report(String name, String title) {
+    public UniformityResults(String name, String title) {
         this.name = name;
         text.append("### ").append(title).append("\n\n");
     }
 
-    public Report line(String format, Object... values) {
+    public UniformityResults line(String format, Object... values) {
         text.append(values.length == 0 ? format : String.format(Locale.ROOT, format, values))
                 .append('\n');
         return this;
     }
 
     /** Adds the figures for the suite's table. */
-    public Report with(Cases figures) {
+    public UniformityResults with(Cases figures) {
         cases = Optional.of(figures);
         return this;
     }
 
     /** Adds charts for the suite's page. */
-    public Report with(List<Chart> more) {
+    public UniformityResults with(List<Chart> more) {
         charts.addAll(more);
         return this;
     }

@@ -1,6 +1,6 @@
 package io.jumpmq.stats.balance;
 
-import static io.jumpmq.stats.balance.Workload.BUCKETS;
+import static io.jumpmq.stats.balance.BucketShares.BUCKETS;
 
 import io.jumpmq.ring.Assignment;
 import io.jumpmq.ring.Balancer;
@@ -17,17 +17,17 @@ import java.util.stream.IntStream;
  * Simulates an elastic queue with the real balancer and members of equal weight. The balancer sees only randomly drawn
  * arrivals, and its result is judged by the buckets' true shares of the load.
  */
-final class Simulation {
+final class BalanceSimulation {
     private final Set<String> members = new HashSet<>();
     private final SplittableRandom random;
-    private final Workload keys;
+    private final BucketShares keys;
     private Assignment assignment = Assignment.empty(BUCKETS);
     private Traffic traffic = Traffic.none(BUCKETS);
     private double keysMoved;
 
-    Simulation(int memberCount, long seed) {
+    BalanceSimulation(int memberCount, long seed) {
         random = new SplittableRandom(-seed);
-        keys = Workload.zipf(0, seed);
+        keys = BucketShares.zipf(0, seed);
         Assignment.Edit edit = assignment.edit();
         for (int i = 0; i < memberCount; i++) {
             members.add("m" + i);
@@ -41,7 +41,7 @@ final class Simulation {
      *
      * @param burst how many messages of one key arrive together
      */
-    double[] run(Workload workload, int seconds, int perSecond, int burst) {
+    double[] run(BucketShares workload, int seconds, int perSecond, int burst) {
         double[] excess = new double[seconds + 1];
         excess[0] = excess(workload);
         int[] arrivals = new int[BUCKETS];
@@ -73,7 +73,7 @@ final class Simulation {
      * The busiest member's load divided by the least that any assignment could achieve. That lower bound is the larger
      * of the mean load and the hottest bucket's load.
      */
-    private double excess(Workload workload) {
+    private double excess(BucketShares workload) {
         Map<String, Double> loads = new HashMap<>();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {
             loads.merge(assignment.ownerOf(bucket), workload.share(bucket), Double::sum);

@@ -1,6 +1,6 @@
 package io.jumpmq.stats.balance;
 
-import static io.jumpmq.stats.balance.Workload.BUCKETS;
+import static io.jumpmq.stats.balance.BucketShares.BUCKETS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
  * arrive at random, and their processing times are exponentially distributed. Times are in milliseconds since the
  * start.
  */
-final class Fleet {
+final class BalanceFleet {
     static final int CONSUMERS = 12;
 
     private static final int PER_SECOND = 500;
@@ -96,7 +96,7 @@ final class Fleet {
 
     private final Scenario scenario;
     private final SplittableRandom random;
-    private final Workload workload;
+    private final BucketShares workload;
     private final double[] costs = new double[BUCKETS];
     private final double unitMillis;
     private final MessageQueue queue;
@@ -107,10 +107,10 @@ final class Fleet {
 
     private double busyMillis;
 
-    Fleet(Scenario scenario, Balance balance, int prefetch, long seed) {
+    BalanceFleet(Scenario scenario, Balance balance, int prefetch, long seed) {
         this.scenario = scenario;
         this.random = new SplittableRandom(-seed);
-        this.workload = Workload.zipf(scenario.zipf(), seed);
+        this.workload = BucketShares.zipf(scenario.zipf(), seed);
         this.queue = new MessageQueue("q", settings(balance), new NoOutput(), VolatileLog.INSTANCE, 0);
         this.time = new Timeline(queue);
         Arrays.setAll(costs, bucket -> random.nextDouble() < scenario.costlyShare() ? COSTLY : 1);
@@ -182,7 +182,7 @@ final class Fleet {
         workers.get(consumer).work();
     }
 
-    Fleet runUntil(int second) {
+    BalanceFleet runUntil(int second) {
         time.runUntil(second);
         return this;
     }

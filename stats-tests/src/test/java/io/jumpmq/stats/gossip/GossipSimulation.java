@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * seed decides everything. An <i>item</i> is one broadcast, and each member's items form a numbered <i>stream</i>.
  * Datagrams have their real size, but are not encrypted, because encryption would take most of the run time.
  */
-final class Simulation {
+final class GossipSimulation {
     /** The IPv4 and UDP headers. */
     static final int PACKET_HEADER_BYTES = 28;
 
@@ -61,7 +61,7 @@ final class Simulation {
     private long downVerdicts;
 
     /** Creates a cluster whose members know each other. */
-    Simulation(int size, Network network, long seed) {
+    GossipSimulation(int size, Network network, long seed) {
         this.network = network;
         this.random = new SplittableRandom(seed);
         for (int i = 0; i < WHEEL_MILLIS; i++) {

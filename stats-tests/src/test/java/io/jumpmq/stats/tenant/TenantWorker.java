@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** One consumer with its prefetch buffer, its handlers and the network between it and the queue. */
-final class Worker implements ConsumerEndpoint {
+final class TenantWorker implements ConsumerEndpoint {
     /** A consumer acknowledges an incomplete batch after it has been idle for this time. */
     private static final int BATCH_TIMEOUT_MILLIS = 1_000;
 
     final QueueConsumer consumer;
-    private final Simulation simulation;
-    private final Fleet fleet;
+    private final TenantSimulation simulation;
+    private final TenantFleet fleet;
     private final Timeline time;
     private final ArrayDeque<Delivery> prefetched = new ArrayDeque<>();
 
@@ -28,7 +28,7 @@ final class Worker implements ConsumerEndpoint {
     private int started;
     private int unwrittenBytes;
 
-    Worker(Simulation simulation, int number, int concurrency) {
+    TenantWorker(TenantSimulation simulation, int number, int concurrency) {
         this.simulation = simulation;
         this.fleet = simulation.fleet;
         this.time = simulation.time;
