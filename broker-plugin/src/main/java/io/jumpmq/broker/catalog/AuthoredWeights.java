@@ -1,11 +1,7 @@
 package io.jumpmq.broker.catalog;
 
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +12,7 @@ import org.jspecify.annotations.Nullable;
  * or a newer record replaces it, it counts as the weight of an unknown operator.
  */
 public final class AuthoredWeights {
-    private record Name(DestinationKind kind, String destination) {}
-
-    private static final Comparator<Name> IN_ORDER =
-            Comparator.comparing(Name::kind).thenComparing(Name::destination);
-
-    private final Map<String, Map<Name, AuthoredWeight>> byRing = new ConcurrentSkipListMap<>();
+    private final WeightTable<AuthoredWeight> table = new WeightTable<>();
     private final OperatorWeights operatorWeights;
 
     AuthoredWeights(OperatorWeights operatorWeights) {
@@ -30,21 +21,22 @@ public final class AuthoredWeights {
 
     /** Whether the catalog has recorded no author. */
     public boolean isEmpty() {
-        return byRing.isEmpty();
+        return table.isEmpty();
     }
 
     /** Those of one ring, sorted by destination. */
     public List<AuthoredWeight> of(String exchange) {
-        Map<Name, AuthoredWeight> all = new TreeMap<>(IN_ORDER);
-        operatorWeights.of(exchange).stream()
+        WeightTable<AuthoredWeight> all = new WeightTable<>();
+        Stream<AuthoredWeight> unknown = operatorWeights.of(exchange).stream()
                 .filter(set -> !set.pinned())
-                .forEach(set -> all.put(new Name(set.kind(), set.destination()), withoutAuthor(set)));
-        all.putAll(recorded(exchange));
-        return List.copyOf(all.values());
+                .map(AuthoredWeights::withoutAuthor);
+        Stream.concat(unknown, table.of(exchange).stream())
+                .forEach(weight -> all.put(exchange, weight.kind(), weight.destination(), weight));
+        return all.of(exchange);
     }
 
     public @Nullable AuthoredWeight of(String exchange, DestinationKind kind, String destination) {
-        AuthoredWeight recorded = recorded(exchange).get(new Name(kind, destination));
+        AuthoredWeight recorded = table.of(exchange, kind, destination);
         OperatorWeight set = operatorWeights.of(exchange, kind, destination);
         return recorded != null || set == null || set.pinned() ? recorded : withoutAuthor(set);
     }
@@ -55,33 +47,22 @@ public final class AuthoredWeights {
 
     /** The number of one ring's records. */
     int count(String exchange) {
-        return recorded(exchange).size();
-    }
-
-    private Map<Name, AuthoredWeight> recorded(String exchange) {
-        return byRing.getOrDefault(exchange, Map.of());
+        return table.count(exchange);
     }
 
     void put(String exchange, AuthoredWeight weight) {
-        byRing.computeIfAbsent(exchange, unused -> new ConcurrentSkipListMap<>(IN_ORDER))
-                .put(new Name(weight.kind(), weight.destination()), weight);
+        table.put(exchange, weight.kind(), weight.destination(), weight);
     }
 
     void remove(String exchange, DestinationKind kind, String destination) {
-        byRing.computeIfPresent(exchange, (unused, weights) -> {
-            weights.remove(new Name(kind, destination));
-            return weights.isEmpty() ? null : weights;
-        });
+        table.remove(exchange, kind, destination);
     }
 
     void exchangeDeleted(String exchange) {
-        byRing.remove(exchange);
+        table.removeRing(exchange);
     }
 
     List<Change> snapshot(String vhost) {
-        List<Change> all = new ArrayList<>();
-        byRing.forEach((exchange, weights) ->
-                weights.values().forEach(weight -> all.add(new Change.AuthoredWeightSet(vhost, exchange, weight))));
-        return all;
+        return table.snapshot((exchange, weight) -> new Change.AuthoredWeightSet(vhost, exchange, weight));
     }
 }

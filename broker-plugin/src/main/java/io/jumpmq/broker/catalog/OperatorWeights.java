@@ -1,11 +1,7 @@
 package io.jumpmq.broker.catalog;
 
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,24 +9,19 @@ import org.jspecify.annotations.Nullable;
  * destination, until either is deleted. The catalog's loop changes them; any thread reads.
  */
 public final class OperatorWeights {
-    private record Name(DestinationKind kind, String destination) {}
-
-    private static final Comparator<Name> IN_ORDER =
-            Comparator.comparing(Name::kind).thenComparing(Name::destination);
-
-    private final Map<String, Map<Name, OperatorWeight>> byRing = new ConcurrentSkipListMap<>();
+    private final WeightTable<OperatorWeight> table = new WeightTable<>();
 
     public boolean isEmpty() {
-        return byRing.isEmpty();
+        return table.isEmpty();
     }
 
     /** Those of one ring, sorted by destination. */
     public List<OperatorWeight> of(String exchange) {
-        return List.copyOf(byRing.getOrDefault(exchange, Map.of()).values());
+        return table.of(exchange);
     }
 
     public @Nullable OperatorWeight of(String exchange, DestinationKind kind, String destination) {
-        return byRing.getOrDefault(exchange, Map.of()).get(new Name(kind, destination));
+        return table.of(exchange, kind, destination);
     }
 
     /** The pinned weights of one ring, sorted by destination. */
@@ -65,29 +56,22 @@ public final class OperatorWeights {
     }
 
     void put(String exchange, OperatorWeight weight) {
-        byRing.computeIfAbsent(exchange, unused -> new ConcurrentSkipListMap<>(IN_ORDER))
-                .put(new Name(weight.kind(), weight.destination()), weight);
+        table.put(exchange, weight.kind(), weight.destination(), weight);
     }
 
     void remove(String exchange, DestinationKind kind, String destination) {
-        byRing.computeIfPresent(exchange, (unused, weights) -> {
-            weights.remove(new Name(kind, destination));
-            return weights.isEmpty() ? null : weights;
-        });
+        table.remove(exchange, kind, destination);
     }
 
     /** Removes all weights that concern a deleted queue or exchange. */
     void deleted(DestinationKind kind, String name) {
         if (kind == DestinationKind.EXCHANGE) {
-            byRing.remove(name);
+            table.removeRing(name);
         }
-        byRing.keySet().forEach(exchange -> remove(exchange, kind, name));
+        table.removeDestination(kind, name);
     }
 
     List<Change> snapshot(String vhost) {
-        List<Change> all = new ArrayList<>();
-        byRing.forEach((exchange, weights) ->
-                weights.values().forEach(weight -> all.add(new Change.OperatorWeightSet(vhost, exchange, weight))));
-        return all;
+        return table.snapshot((exchange, weight) -> new Change.OperatorWeightSet(vhost, exchange, weight));
     }
 }
