@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that one import makes to {@link LeftoverExchanges}. They are tried out on a copy of the catalog, because each
- * may depend on the one before, and because the import may still be refused.
+ * The changes that one request makes to {@link LeftoverExchanges}. Those of an import are tried out on a copy of the catalog,
+ * because each may depend on the one before, and because the import may still be refused. A single declaration needs no copy.
  *
  * <p>An import uses one instance while it reads its file, to compare the rest of the file with the result. The catalog
  * uses another when it proposes the import, because clients may have declared or bound the exchanges meanwhile. Only the
@@ -32,6 +32,9 @@ public final class LeftoverReplacements {
 
     /** For each of those commands, the index of the import's declaration that needs it. */
     private final List<Integer> origins = new ArrayList<>();
+
+    /** The import's own commands; empty for any other request. */
+    private List<Command> imported = List.of();
 
     /** Null until an exchange changes, so that most imports copy nothing. */
     private @Nullable Catalog copy;
@@ -77,8 +80,28 @@ public final class LeftoverReplacements {
         return copy;
     }
 
-    /** Returns an import's batch: the commands that its declarations of leftover exchanges need, and then its own. */
-    List<Command> batchOf(List<Command> imported) {
+    /** Returns the batch that carries out a request's commands. If it is refused, no exchange changes. */
+    List<Command> batchOf(List<Command> asked, boolean isImport) {
+        if (isImport) {
+            imported = asked;
+            return batchOfImport();
+        }
+        return asked.size() == 1 && asked.get(0) instanceof Command.DeclareExchange declare
+                ? batchOfDeclaration(declare)
+                : asked;
+    }
+
+    private List<Command> batchOfDeclaration(Command.DeclareExchange declare) {
+        List<Command> needed = leftovers.replacement(declare, catalog);
+        if (!needed.isEmpty()) {
+            return needed;
+        }
+        leftovers.markDeclared(declare);
+        return List.of(leftovers.shares(declare) ? new Command.RedeclareExchange(declare) : declare);
+    }
+
+    /** The commands that the import's declarations of leftover exchanges need, and then its own. */
+    private List<Command> batchOfImport() {
         boolean isRefused = false;
         for (int i = 0; i < imported.size() && !isRefused; i++) {
             if (imported.get(i) instanceof Command.DeclareExchange declare && leftovers.contains(declare)) {
@@ -98,8 +121,8 @@ public final class LeftoverReplacements {
         return batch;
     }
 
-    /** Takes the outcome of {@linkplain #batchOf the batch}, and returns that of the import's own commands. */
-    CatalogLog.Outcome conclude(List<Command> imported, CatalogLog.Outcome outcome) {
+    /** Takes the outcome of {@linkplain #batchOf the batch}, and returns that of the request's own commands. */
+    CatalogLog.Outcome conclude(CatalogLog.Outcome outcome) {
         if (outcome instanceof CatalogLog.Outcome.Refused refused && refused.index() >= 0) {
             int index = refused.index();
             return new CatalogLog.Outcome.Refused(
