@@ -9,7 +9,13 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.cluster.Resolver;
+import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.heap.HeapFullException;
+import io.jumpmq.broker.heap.HeapGuard;
+import io.jumpmq.broker.heap.HeapLevel;
 import io.jumpmq.management.Api;
+import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -301,6 +307,41 @@ class TransientExchangeTest {
         channel.waitForConfirmsOrDie();
 
         assertRefused(() -> channel.exchangeDeclare("later", "fanout"), "inequivalent arg 'type'");
+    }
+
+    @Test
+    void anImportIsRefusedIfTheHeapHasNoRoomForItsCopyOfAllBindings() throws Exception {
+        Channel channel = restart();
+        channel.exchangeDeclare("events", "fanout");
+        channel.queueDeclare("a", true, false, false, null);
+        for (int i = 0; i < 400; i++) {
+            channel.queueBindNoWait("a", "amq.direct", "key-" + i, null);
+        }
+        channel.queueBind("a", "events", "");
+        restart();
+        Broker running = broker.running().node().broker();
+        // This leaves 170 kB. The bindings take 330 kB, and the copies of other imports leave them out.
+        running.heap().report(new HeapGuard.Usage(HeapLevel.HIGH, 750_000, 1_000_000));
+        String file = "{\"exchanges\": [{\"vhost\": \"/\", \"name\": \"%s\", \"type\": \"topic\"}]}";
+
+        api.post("definitions", file.formatted("other")).expect(204);
+        assertThat(api.post("definitions", file.formatted("events"))
+                        .expect(507)
+                        .json()
+                        .toString())
+                .contains("not enough memory: checking this request");
+
+        // The catalog checks its own copy too, because clients may bind while an import reads its file.
+        Command declare = new Command.DeclareExchange(
+                "/", "events", "topic", true, false, false, FieldTable.EMPTY, running.operator());
+        assertThatThrownBy(running.commands().importAll(List.of(declare), "guest")::join)
+                .cause()
+                .isInstanceOf(HeapFullException.class);
+        assertThat(api.get("exchanges/%2F/events").json().path("type").asText()).isEqualTo("fanout");
+
+        running.heap().report(new HeapGuard.Usage(HeapLevel.NORMAL, 400_000, 1_000_000));
+        api.post("definitions", file.formatted("events")).expect(204);
+        assertThat(api.get("exchanges/%2F/events").json().path("type").asText()).isEqualTo("topic");
     }
 
     @Test

@@ -38,7 +38,7 @@ final class ExchangeImport {
         this.buffers = buffers;
     }
 
-    void add(ImportElement element, Fields fields) {
+    void add(ImportElement element, Fields fields, String user) {
         ObjectName exchange = ObjectName.exchange(element.vhost(), element.objectName("name"));
         if (exchange.name().equals(RABBITMQ_LOG)) {
             // RabbitMQ declares and exports it unasked, so only a binding to it makes the import incomplete.
@@ -75,7 +75,7 @@ final class ExchangeImport {
         }
         Command.DeclareExchange declare =
                 routingType.equals(ConsistentHashExchange.NAME) ? rings.declaration(element, given) : given;
-        boolean isReplaced = isLeftover && plan.replaceLeftover(declare);
+        boolean isReplaced = isLeftover && plan.replaceLeftover(declare, user);
         if (plan.isStartup() && existing != null && !isReplaced) {
             keep(element, given, routingType, existing);
             return;

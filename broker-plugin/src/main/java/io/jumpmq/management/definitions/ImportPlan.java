@@ -85,11 +85,12 @@ final class ImportPlan {
      * Returns whether a declaration will change or replace a leftover exchange. The rest of the file is then compared with
      * the exchange that the file wants, although the broker keeps the old one until the plan is carried out.
      *
-     * @throws AmqpException if the catalog would refuse the declaration
+     * @param user the user who imports; empty at startup
+     * @throws AmqpException if the catalog would refuse the declaration, or the heap has no room to try it out
      */
-    boolean replaceLeftover(Command.DeclareExchange declare) {
+    boolean replaceLeftover(Command.DeclareExchange declare, String user) {
         if (replacements == null) {
-            replacements = node.broker().commands().newReplacements();
+            replacements = node.broker().commands().newReplacements(user);
         }
         LeftoverReplacements trial = replacements;
         try {

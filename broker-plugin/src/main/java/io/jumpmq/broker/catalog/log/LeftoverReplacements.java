@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog.log;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LeftoverExchanges;
 import io.jumpmq.broker.catalog.decision.Decisions;
@@ -9,7 +10,9 @@ import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,7 @@ public final class LeftoverReplacements {
     private final Catalog catalog;
     private final LeftoverExchanges leftovers;
     private final Runnable progress;
+    private final Consumer<List<Change>> admitCopy;
 
     /** The virtual host and name of each declared exchange. Only the first declaration may differ from it. */
     private final Set<List<String>> declared = new HashSet<>();
@@ -39,10 +43,13 @@ public final class LeftoverReplacements {
     /** Null until an exchange changes, so that most imports copy nothing. */
     private @Nullable Catalog copy;
 
-    LeftoverReplacements(Catalog catalog, LeftoverExchanges leftovers, Runnable progress) {
+    /** @param admitCopy receives the changes that will build the copy, and throws an {@link AmqpException} to refuse it */
+    LeftoverReplacements(
+            Catalog catalog, LeftoverExchanges leftovers, Runnable progress, Consumer<List<Change>> admitCopy) {
         this.catalog = catalog;
         this.leftovers = leftovers;
         this.progress = progress;
+        this.admitCopy = admitCopy;
     }
 
     /** The catalog as the declarations so far would leave it. */
@@ -53,34 +60,45 @@ public final class LeftoverReplacements {
     /**
      * Tries out a declaration, and returns whether it changes or replaces a leftover exchange.
      *
-     * @throws AmqpException if the catalog would refuse that
+     * @throws AmqpException if the catalog would refuse that, or the heap has no room for the copy
      */
     public boolean tryOut(Command.DeclareExchange given) {
         Command plain = new AwaitArgument(List.of(given), AwaitArgument.Scope.SELF)
                 .commands()
                 .get(0);
-        if (!(plain instanceof Command.DeclareExchange declare)
-                || !declared.add(List.of(declare.vhost(), declare.name()))) {
-            return false;
-        }
-        List<Command> needed = leftovers.replacement(declare, result());
-        commands.addAll(needed);
-        for (Command command : needed) {
-            Catalog trial = requireCopy();
-            trial.applyAll(Decisions.decide(trial, command), progress);
-        }
+        List<Command> needed = plain instanceof Command.DeclareExchange declare ? prepare(declare) : List.of();
+        applyToCopy(needed);
         return !needed.isEmpty();
     }
 
-    private Catalog requireCopy() {
-        if (copy == null) {
-            copy = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
-            copy.applyAll(catalog.snapshot(), progress);
+    /** Notes and returns the commands that a declaration needs. If there are any, the copy exists afterwards. */
+    private List<Command> prepare(Command.DeclareExchange declare) {
+        if (!declared.add(List.of(declare.vhost(), declare.name()))) {
+            return List.of();
         }
-        return copy;
+        List<Command> needed = leftovers.replacement(declare, result());
+        if (!needed.isEmpty() && copy == null) {
+            List<Change> snapshot = catalog.snapshot();
+            admitCopy.accept(snapshot);
+            copy = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
+            copy.applyAll(snapshot, progress);
+        }
+        commands.addAll(needed);
+        return needed;
     }
 
-    /** Returns the batch that carries out a request's commands. If it is refused, no exchange changes. */
+    private void applyToCopy(List<Command> prepared) {
+        for (Command command : prepared) {
+            Catalog trial = Objects.requireNonNull(copy);
+            trial.applyAll(Decisions.decide(trial, command), progress);
+        }
+    }
+
+    /**
+     * Returns the batch that carries out a request's commands. If it is refused, no exchange changes.
+     *
+     * @throws AmqpException if the heap has no room for an import's copy
+     */
     List<Command> batchOf(List<Command> asked, boolean isImport) {
         if (isImport) {
             imported = asked;
@@ -105,8 +123,9 @@ public final class LeftoverReplacements {
         boolean isRefused = false;
         for (int i = 0; i < imported.size() && !isRefused; i++) {
             if (imported.get(i) instanceof Command.DeclareExchange declare && leftovers.contains(declare)) {
+                List<Command> needed = prepare(declare);
                 try {
-                    tryOut(declare);
+                    applyToCopy(needed);
                 } catch (AmqpException e) {
                     isRefused = true; // The batch has the refused command, so it fails with the same error.
                 }
