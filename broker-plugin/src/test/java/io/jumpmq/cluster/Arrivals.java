@@ -16,11 +16,12 @@ import java.util.Set;
 final class Arrivals {
     private static final class Arrival {
         final Set<Integer> consumers = new HashSet<>();
-        int unflaggedDeliveries;
         int processings;
         int processedAt = -1;
         boolean isDead;
     }
+
+    final UnflaggedDeliveries unflagged = new UnflaggedDeliveries();
 
     private final List<Job> expected = new ArrayList<>();
     private final Map<Job, Arrival> arrivals = new HashMap<>();
@@ -41,11 +42,6 @@ final class Arrivals {
     /** Records a delivery, and returns whether it is that consumer's first of the job. */
     boolean delivered(int consumer, Job job) {
         return of(job).consumers.add(consumer);
-    }
-
-    /** Counts a delivery without the redelivered flag, and returns how many the job has had. */
-    int countUnflagged(Job job) {
-        return ++of(job).unflaggedDeliveries;
     }
 
     /** Records that a consumer has processed a job, and returns how often that has happened. */

@@ -40,7 +40,8 @@ import java.util.Map;
  * serve every key, and no ring wait, retirement, finite shovel or row in the list of problems may remain. Every confirmed
  * message must have been processed; on the ring, it may instead have been dead-lettered or counted as dropped.
  * The {@link WorkLedger} checks order, duplicates, pauses and limits, and the {@link WaitInvariants} check after each tick
- * that healthy keys leave and that late messages are reported. The {@link OverlapInvariant} checks that a key has one worker.
+ * that healthy keys leave and that late messages are reported. The {@link OverlapInvariant} checks that a key has one worker,
+ * and {@link ReplacedLeaders} that a replaced leader stops in time.
  * The {@link WorkPlan} may make the queues' internal limits small.
  */
 final class KeyedWorkStory extends Story {
@@ -84,7 +85,8 @@ final class KeyedWorkStory extends Story {
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
         jobs = new WorkLedger(counts, cluster::nowMillis, cluster::trace);
         nodes = new WorkNodes(cluster, jobs);
-        WorkContext context = new WorkContext(plan, dice, counts, cluster, nodes, jobs);
+        WorkContext context =
+                new WorkContext(plan, dice, counts, cluster, nodes, jobs, new ReplacedLeaders(cluster, counts));
         clients = new WorkClients(context);
         queues = new QueueOperator(context, clients);
         ring = new RingOperator(context, clients);
@@ -184,6 +186,7 @@ final class KeyedWorkStory extends Story {
         cluster.start(3, this::setUp);
         cluster.afterEachTick(() -> {
             nodes.review();
+            clients.leaveUnfitNodes();
             clients.listen();
             waits.check();
         });

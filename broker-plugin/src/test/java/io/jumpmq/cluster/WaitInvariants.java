@@ -64,12 +64,14 @@ import java.util.stream.Stream;
  *
  * <p><b>A new leader does not say {@code keeps_up} about a message that it has inherited, before a consumer has finished one.</b>
  * That holds from the moment at which it has recovered its log. A worker that postpones a message or backs off has
- * finished that delivery. A leader that inherits a back-off knows the ages of the messages, which count from its end.
+ * finished that delivery. A leader that inherits a back-off knows the ages of that tenant's messages, which count from its end.
+ * Without tenants, it knows the ages of all messages.
  */
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";
     static final String LEAVES_AFTER_WAITING = "checks that a healthy key leaves, after 3 s";
     static final String IS_REPORTED = "checks that a late message is reported";
+    static final String BESIDE_BACK_OFF = "checks of an inherited backlog beside a back-off";
     static final String IS_INHERITED = "checks that an inherited backlog is reported";
 
     private static final long BOUND_MILLIS = 10_000;
@@ -316,19 +318,29 @@ final class WaitInvariants {
                     < ReplicatedCluster.TICK_MILLIS;
         }
 
-        /** The clients cannot know which deliveries are in flight, so the leader must have more ready messages than are new. */
+        /** The clients cannot know which deliveries are in flight, so the leader must have more ready messages than have a known age. */
         private void checkInherited(Term term) {
             QueueFigures figures = leader.figures();
             QueueCounters counters = figures.counters();
             StuckFigures stuck = leader.keys().figures();
             long finished = counters.acknowledged() + counters.deliveredNoAck() + counters.gotNoAck();
-            boolean hasInherited = figures.ready() - stuck.parkedMessages() > counters.published()
-                    && waiting.waitingKeys.stream().anyMatch(key -> key.sinceMillis() < term.inheritedMillis);
+            List<String> backedOff = waiting.tenantsBackedOffSince(term.inheritedMillis);
+            if (settings.tenants() == null && !backedOff.isEmpty()) {
+                return;
+            }
+            long withKnownAge = counters.published()
+                    + backedOff.stream().mapToLong(jobs::publishesOf).sum();
+            boolean hasInherited = figures.ready() - stuck.parkedMessages() > withKnownAge
+                    && waiting.waitingKeys.stream()
+                            .anyMatch(key -> key.sinceMillis() < term.inheritedMillis
+                                    && (backedOff.isEmpty()
+                                            || !backedOff.contains(key.oldest().tenant())));
             boolean hasMoved = finished > 0
                     || waiting.hasFinishedSince(term.inheritedMillis)
                     || waiting.hasDelaySince(term.inheritedMillis);
             if (hasInherited && !hasMoved) {
                 counts.add(IS_INHERITED);
+                counts.add(BESIDE_BACK_OFF, backedOff.isEmpty() ? 0 : 1);
                 assertThat(Objects.requireNonNull(leader.elasticFigures())
                                 .verdict()
                                 .kind())

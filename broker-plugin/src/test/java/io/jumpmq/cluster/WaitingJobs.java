@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -72,8 +73,11 @@ final class WaitingJobs {
     /** When a worker last finished a job. */
     private long finishedMillis = Long.MIN_VALUE;
 
-    /** When a worker last asked for a delay, or the end of the back-off for which it asked. */
+    /** When a worker last asked for a delay. */
     private long delayedMillis = Long.MIN_VALUE;
+
+    /** By tenant, the end of the back-off for which a worker has asked. */
+    private final Map<String, Long> backOffMillis = new HashMap<>();
 
     /** When each tenant last had a delivery that crashes its consumer. */
     private final Map<String, Long> fatalMillis = new HashMap<>();
@@ -127,7 +131,10 @@ final class WaitingJobs {
 
     void delaying(Job job, boolean isBackOff, long millis, long nowMillis) {
         key(job.key).delayedUntilMillis = nowMillis + millis;
-        delayedMillis = Math.max(delayedMillis, isBackOff ? nowMillis + millis : nowMillis);
+        delayedMillis = nowMillis;
+        if (isBackOff) {
+            backOffMillis.merge(job.tenant(), nowMillis + millis, Math::max);
+        }
     }
 
     /** The leader counts an acknowledgement only after the worker's earlier publishes, but learns of it at once. */
@@ -137,6 +144,13 @@ final class WaitingJobs {
 
     boolean hasDelaySince(long sinceMillis) {
         return delayedMillis >= sinceMillis;
+    }
+
+    /** The tenants whose back-offs may have lasted until this time, or longer. */
+    List<String> tenantsBackedOffSince(long sinceMillis) {
+        return backOffMillis.keySet().stream()
+                .filter(tenant -> backOffMillis.get(tenant) >= sinceMillis)
+                .toList();
     }
 
     /** Makes a postponed job ready again, unless it may have been delivered meanwhile. */

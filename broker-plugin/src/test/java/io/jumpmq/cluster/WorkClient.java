@@ -39,7 +39,7 @@ final class WorkClient implements SimulatedClient.Listener {
 
     private final WorkPlan plan;
     private final WorkLedger jobs;
-    private final OverlapInvariant overlaps;
+    private final ReplacedLeaders replaced;
     private final SimulatedClient peer;
     private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, Job> held = new TreeMap<>();
@@ -68,8 +68,8 @@ final class WorkClient implements SimulatedClient.Listener {
     private boolean isBlocked;
     private boolean isCancelled;
 
-    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs, OverlapInvariant overlaps) {
-        this.overlaps = overlaps;
+    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs, ReplacedLeaders replaced) {
+        this.replaced = replaced;
         this.plan = plan;
         this.node = node;
         this.id = id;
@@ -350,8 +350,7 @@ final class WorkClient implements SimulatedClient.Listener {
         } else if (method instanceof Method.BasicDeliver delivery) {
             held.put(
                     delivery.deliveryTag(),
-                    jobs.delivered(
-                            queue, id, content, delivery.redelivered(), overlaps.mayRunReplacedLeader(node, queue)));
+                    jobs.delivered(queue, id, content, delivery.redelivered(), replaced.checkDelivery(node, queue)));
             FieldTable headers = content.properties().headers();
             if (headers != null && headers.has(Receipt.HEADER)) {
                 receipts.put(delivery.deliveryTag(), headers.text(Receipt.HEADER));

@@ -41,6 +41,7 @@ final class WorkClients {
     private final ReplicatedCluster cluster;
     private final WorkNodes nodes;
     private final WorkLedger jobs;
+    private final ReplacedLeaders replaced;
     private final OverlapInvariant overlaps;
     private final List<WorkClient> clients = new ArrayList<>();
 
@@ -85,6 +86,7 @@ final class WorkClients {
         this.cluster = context.cluster();
         this.nodes = context.nodes();
         this.jobs = context.jobs();
+        this.replaced = context.replaced();
         this.overlaps = new OverlapInvariant(context);
     }
 
@@ -172,6 +174,19 @@ final class WorkClients {
     void hangUp(ClusteredNode node) {
         clients.stream().filter(client -> client.node == node).forEach(WorkClient::hangUp);
         clients.removeIf(client -> !client.isOpen());
+    }
+
+    /** Ends the connections of the consumers that a node sends away because it is out of service or isolated. */
+    void leaveUnfitNodes() {
+        for (WorkClient client : clients) {
+            boolean consumes = client.isOpen() && !client.queue().isEmpty();
+            if (consumes && nodes.isOutOfService(client.node)) {
+                counts.add("consumers of a node that is out of service");
+                client.hangUp();
+            } else if (consumes && client.node.isIsolated()) {
+                client.tick();
+            }
+        }
     }
 
     boolean areAnswered() {
@@ -262,7 +277,7 @@ final class WorkClients {
     }
 
     private WorkClient connect(ClusteredNode node) {
-        WorkClient client = new WorkClient(node, ++connections, plan, jobs, overlaps);
+        WorkClient client = new WorkClient(node, ++connections, plan, jobs, replaced);
         clients.add(client);
         return client;
     }
@@ -305,7 +320,7 @@ final class WorkClients {
             consumersOf(WorkQueue.STANDARD).forEach(WorkClient::tick);
         }
         String wanted = dice.pick(List.copyOf(prefetches.keySet()));
-        List<ClusteredNode> serving = nodes.serving().toList();
+        List<ClusteredNode> serving = nodes.accepting().toList();
         if (!serving.isEmpty()
                 && !wanted.equals(abandonedQueue)
                 && consumersOf(wanted).count() < 2) {
@@ -324,6 +339,7 @@ final class WorkClients {
 
     /** Lets the clients read what the brokers have sent. */
     void listen() {
+        replaced.update();
         clients.forEach(WorkClient::listen);
         overlaps.check(clients);
     }

@@ -185,7 +185,7 @@ final class WorkFaults {
         boolean hasJobs = !worker.held().isEmpty();
         jobs.leaderMayBeLost();
         cutLink(leader, catalogLeader);
-        for (long end = cluster.nowMillis() + dice.between(2_500, 7_000); cluster.nowMillis() < end; ) {
+        for (long end = cluster.nowMillis() + dice.between(2_500, 16_000); cluster.nowMillis() < end; ) {
             clients.run(1);
             clients.idle(9);
         }

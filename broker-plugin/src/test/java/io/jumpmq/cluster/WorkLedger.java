@@ -3,6 +3,7 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.cluster.Job.Fate;
+import io.jumpmq.cluster.ReplacedLeaders.Replaced;
 import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Records the fate of each message of a {@link KeyedWorkStory}, and checks the guarantees that clients can observe. */
 final class WorkLedger {
@@ -42,7 +44,7 @@ final class WorkLedger {
     private final Map<String, Integer> workers = new HashMap<>();
 
     /** By queue with deduplication, the jobs that it has delivered without the redelivered flag. */
-    private final Map<String, Set<Job>> deduplicated = new HashMap<>();
+    private final Map<String, UnflaggedDeliveries> deduplicated = new HashMap<>();
 
     /** By queue and key, the jobs that were published while that key was paused there. */
     private final Map<List<String>, Set<Job>> paused = new HashMap<>();
@@ -114,7 +116,7 @@ final class WorkLedger {
         waiting.remove(queue);
         deduplicated.remove(queue);
         if (declared.deduplicates()) {
-            deduplicated.put(queue, new HashSet<>());
+            deduplicated.put(queue, new UnflaggedDeliveries());
         }
     }
 
@@ -185,6 +187,13 @@ final class WorkLedger {
         }
     }
 
+    int publishesOf(String tenant) {
+        return jobs.values().stream()
+                .filter(job -> job.tenant().equals(tenant))
+                .mapToInt(job -> job.publishes)
+                .sum();
+    }
+
     void confirmed(Job job) {
         counts.add("confirms");
         job.isConfirmed = true;
@@ -238,13 +247,13 @@ final class WorkLedger {
         return pausedQueues.containsKey(queue) && clock.getAsLong() < pausedQueues.get(queue).untilMillis;
     }
 
-    /** @param isLeaderReplaced whether the consumer's node may still run a leader that another node has replaced */
+    /** @param leader null unless a replaced leader may have sent it */
     Job delivered(
             String queue,
             int consumer,
             SimulatedClient.Content content,
             boolean redelivered,
-            boolean isLeaderReplaced) {
+            @Nullable Replaced leader) {
         Job job = jobs.get(content.body().stripTrailing());
         assertThat(job).as("the job in %s, which %s delivers", content, queue).isNotNull();
         trace.accept(queue + (redelivered ? " redelivers " : " delivers ") + job + " to client " + consumer);
@@ -263,9 +272,8 @@ final class WorkLedger {
                 .isFalse();
         waiting(queue).delivered(job, clock.getAsLong());
         boolean isFirst = arrivalsAt(queue).delivered(consumer, job);
-        // A replaced leader may deliver its own copy of a message that its successor has confirmed.
-        if (!redelivered && !job.isMoved && !isLeaderReplaced && (job.isConfirmed || !mayLoseUnconfirmed)) {
-            checkNoDuplicate(queue, job, isFirst);
+        if (!redelivered && !job.isMoved && (job.isConfirmed || !mayLoseUnconfirmed)) {
+            checkNoDuplicate(queue, job, isFirst, leader);
         }
         return job;
     }
@@ -275,16 +283,19 @@ final class WorkLedger {
     }
 
     /** Checks a delivery without the redelivered flag. */
-    private void checkNoDuplicate(String queue, Job job, boolean isFirst) {
-        assertThat(arrivalsAt(queue).countUnflagged(job))
+    private void checkNoDuplicate(String queue, Job job, boolean isFirst, @Nullable Replaced leader) {
+        assertThat(arrivalsAt(queue).unflagged.add(job, leader, clock.getAsLong()))
                 .as("deliveries of %s without the redelivered flag, the last by %s", job, queue)
                 .isLessThanOrEqualTo(job.publishes);
         // A replaced leader or shovel worker would send such a copy, behind the flagged one of its successor.
         assertThat(isFirst || job.publishes > 1)
                 .as("%s flags %s, which it has delivered to that consumer before", queue, job)
                 .isTrue();
-        Set<Job> earlier = deduplicated.get(queue);
-        assertThat(earlier == null || earlier.add(job) || job.number < retiredBelow || job.isShovelled())
+        UnflaggedDeliveries earlier = deduplicated.get(queue);
+        assertThat(earlier == null
+                        || earlier.add(job, leader, clock.getAsLong()) == 1
+                        || job.number < retiredBelow
+                        || job.isShovelled())
                 .as("%s has discarded the resent %s", queue, job)
                 .isTrue();
     }

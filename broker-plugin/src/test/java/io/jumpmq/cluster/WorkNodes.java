@@ -15,9 +15,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -33,6 +35,7 @@ final class WorkNodes {
     private final Map<Broker, Shovels> shovels = new HashMap<>();
     private final Map<DropReason, Long> dropsOfCrashedNodes = new EnumMap<>(DropReason.class);
     private final Map<SimulatedNode, Long> clockErrors = new LinkedHashMap<>();
+    private final Set<ClusteredNode> outOfService = new HashSet<>();
     private long correctedClockMillis;
     private ClusteredNode drained;
     private long nextReviewMillis;
@@ -74,6 +77,15 @@ final class WorkNodes {
         return running().filter(node -> node != drained);
     }
 
+    /** The nodes to which a consumer can connect. */
+    Stream<ClusteredNode> accepting() {
+        return serving().filter(node -> !isOutOfService(node));
+    }
+
+    boolean isOutOfService(ClusteredNode node) {
+        return outOfService.contains(node);
+    }
+
     boolean allServe() {
         return serving().count() == cluster.nodes().size();
     }
@@ -88,8 +100,22 @@ final class WorkNodes {
                 .anyMatch(node -> !node.broker().vhost().ringWaits().all().isEmpty());
     }
 
-    /** Lets the queues update their verdicts and statistics, if that is due. */
+    /** Takes a node out of service while its cluster says so, as the watchdog of a real node does. */
+    private void checkService(ClusteredNode node) {
+        boolean isUnfit = !node.clusterNode().fitness().fault().isEmpty();
+        if (!node.isPaused() && (isUnfit ? outOfService.add(node) : outOfService.remove(node))) {
+            cluster.trace(node.name() + (isUnfit ? " is out of service" : " is in service again"));
+            interruptClients(node);
+        }
+    }
+
+    private void interruptClients(ClusteredNode node) {
+        broker(node).queues().interruptClients(node == drained || isOutOfService(node));
+    }
+
+    /** Checks which nodes are in service, and lets the queues update their verdicts and statistics if that is due. */
     void review() {
+        running().forEach(this::checkService);
         if (cluster.nowMillis() >= nextReviewMillis) {
             nextReviewMillis = cluster.nowMillis() + REVIEW_MILLIS;
             running().forEach(node -> broker(node).queues().reviewConsumers());
@@ -122,7 +148,7 @@ final class WorkNodes {
                 .anyMatch(other -> other.id() == queue.id() && leaderEpoch(other) > leaderEpoch(queue));
     }
 
-    private static long leaderEpoch(QueueRecord queue) {
+    static long leaderEpoch(QueueRecord queue) {
         return queue.replicas() == null ? 0 : queue.replicas().epoch();
     }
 
@@ -197,6 +223,7 @@ final class WorkNodes {
             dropsOfCrashedNodes.merge(reason, drops(node, reason), Long::sum);
         }
         drained = node == drained ? null : drained;
+        outOfService.remove(node);
         shovels.remove(broker(node));
         cluster.faults.crash(node);
     }
@@ -207,8 +234,7 @@ final class WorkNodes {
             return false;
         }
         cluster.trace("drain " + node.name());
-        drained = node;
-        setDrained(true);
+        setDrained(node, true);
         return true;
     }
 
@@ -217,15 +243,15 @@ final class WorkNodes {
         cluster.faults.healExcept(List.of());
         if (drained != null) {
             cluster.trace("revive " + drained.name());
-            setDrained(false);
-            drained = null;
+            setDrained(drained, false);
         }
     }
 
-    private void setDrained(boolean on) {
-        drained.drain(on);
-        broker(drained).queues().interruptClients(on);
-        shovels(drained).setPaused(on);
+    private void setDrained(ClusteredNode node, boolean on) {
+        drained = on ? node : null;
+        node.drain(on);
+        interruptClients(node);
+        shovels(node).setPaused(on);
     }
 
     /** How many messages all nodes have ever dropped for these reasons. */

@@ -1,0 +1,97 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.simulation.EventCounts;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the replaced leaders of a {@link KeyedWorkStory} as an operator could: a node lists itself as a quorum queue's leader,
+ * while another node lists a later one. The manual lets such a leader deliver to the consumers on its node for 10 s. Any
+ * later delivery fails the story.
+ */
+final class ReplacedLeaders {
+    static final String DELIVERIES = "deliveries by a replaced leader";
+
+    /** See "When a link is cut" in {@code docs/operate/cluster.md}. */
+    private static final long LIMIT_MILLIS = 10_000;
+
+    /** One leader of one queue, from the moment at which it was replaced. */
+    static final class Replaced {
+        final long sinceMillis;
+        private long seenMillis;
+
+        /** For how long its node has run since. A node that stalls cannot close its connections. */
+        private long runMillis;
+
+        private Replaced(long nowMillis) {
+            sinceMillis = nowMillis;
+            seenMillis = nowMillis;
+        }
+    }
+
+    private record Replica(ClusteredNode node, String queue) {}
+
+    private final ReplicatedCluster cluster;
+    private final EventCounts counts;
+    private final Map<Replica, Replaced> replaced = new HashMap<>();
+
+    ReplacedLeaders(ReplicatedCluster cluster, EventCounts counts) {
+        this.cluster = cluster;
+        this.counts = counts;
+    }
+
+    /** Call it before the clients read what the brokers have sent. */
+    void update() {
+        long nowMillis = cluster.nowMillis();
+        for (ClusteredNode node : cluster.nodes()) {
+            if (node.isUp() && node.broker().vhost() != null) {
+                node.broker().vhost().ordinaryQueues().forEach(queue -> {
+                    if (isReplaced(node, queue)) {
+                        Replaced leader = replaced.computeIfAbsent(
+                                new Replica(node, queue.name()), replica -> new Replaced(nowMillis));
+                        leader.runMillis += node.isPaused() ? 0 : nowMillis - leader.seenMillis;
+                        leader.seenMillis = nowMillis;
+                    }
+                });
+            }
+        }
+        // A leader's last deliveries arrive up to a tick after its node has learned of the successor.
+        replaced.values().removeIf(leader -> leader.seenMillis < nowMillis - ReplicatedCluster.TICK_MILLIS);
+    }
+
+    private boolean isReplaced(ClusteredNode node, QueueRecord queue) {
+        if (!queue.settings().quorum() || !queue.leaderNode().node().equals(node.id())) {
+            return false;
+        }
+        for (ClusteredNode other : cluster.nodes()) {
+            QueueRecord known = other != node && other.hasBegun() ? WorkNodes.record(other, queue.name()) : null;
+            if (known != null
+                    && known.id() == queue.id()
+                    && WorkNodes.leaderEpoch(known) > WorkNodes.leaderEpoch(queue)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The replaced leader of a queue that a node may run; null if there is none. */
+    @Nullable Replaced on(ClusteredNode node, String queue) {
+        return replaced.isEmpty() ? null : replaced.get(new Replica(node, queue));
+    }
+
+    /** Checks a delivery to a consumer on a node, and returns the replaced leader that may have sent it. */
+    @Nullable Replaced checkDelivery(ClusteredNode node, String queue) {
+        Replaced leader = on(node, queue);
+        if (leader != null) {
+            counts.add(DELIVERIES);
+            assertThat(leader.runMillis)
+                    .as("the time for which the replaced leader of %s on %s has delivered", queue, node.name())
+                    .isLessThanOrEqualTo(LIMIT_MILLIS);
+        }
+        return leader;
+    }
+}
