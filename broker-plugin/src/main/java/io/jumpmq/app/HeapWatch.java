@@ -8,7 +8,7 @@ import io.jumpmq.broker.heap.HeapGuard;
 import io.jumpmq.broker.heap.HeapLevel;
 import io.jumpmq.management.api.problems.HeapProblem;
 import io.jumpmq.management.node.Node;
-import io.jumpmq.watch.DaemonThreads;
+import io.jumpmq.watch.GuardedTimer;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -18,7 +18,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,8 +50,7 @@ final class HeapWatch implements AutoCloseable {
     private final MemoryBudget messages;
     private final long heapBytes = Runtime.getRuntime().maxMemory();
     private final HeapEstimate estimate = new HeapEstimate(heapBytes, nowMillis());
-    private final Thread thread = DaemonThreads.named("jumpmq-heap").newThread(this::run);
-    private volatile boolean isClosed;
+    private final GuardedTimer timer = new GuardedTimer("jumpmq-heap");
 
     private Census census;
     private long censusMillis;
@@ -92,15 +90,7 @@ final class HeapWatch implements AutoCloseable {
             estimate.measuredAtStart(measure());
         }
         look();
-        thread.start();
-    }
-
-    private void run() {
-        while (!isClosed) {
-            guard.whenCreated(createdAtLook + heapBytes / LOOKS_PER_HEAP, () -> LockSupport.unpark(thread));
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
-            look();
-        }
+        timer.repeat(this::look, LOOK_MILLIS);
     }
 
     private void look() {
@@ -121,6 +111,7 @@ final class HeapWatch implements AutoCloseable {
                     usage.objectBytes() >> 20,
                     heapBytes >> 20);
         }
+        guard.whenCreated(createdAtLook + heapBytes / LOOKS_PER_HEAP, () -> timer.runSoon(this::look));
     }
 
     private Sample sample() {
@@ -193,7 +184,6 @@ final class HeapWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        isClosed = true;
-        LockSupport.unpark(thread);
+        timer.stop();
     }
 }

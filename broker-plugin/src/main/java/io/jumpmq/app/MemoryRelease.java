@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.jumpmq.watch.GuardedTimer;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -149,9 +150,12 @@ final class MemoryRelease {
 
     /** Starts a thread that checks the heap periodically until the process exits. */
     static void start(LongSupplier heldBytes) {
-        Thread thread = new Thread(() -> new MemoryRelease(ownCollector()).run(heldBytes), "jumpmq-memory");
-        thread.setDaemon(true);
-        thread.start();
+        GuardedTimer timer = new GuardedTimer("jumpmq-memory");
+        // On the timer's thread, because reading the JVM's options would delay the start.
+        timer.runSoon(() -> {
+            MemoryRelease release = new MemoryRelease(ownCollector());
+            timer.repeat(() -> release.look(heldBytes), LOOK_MILLIS);
+        });
     }
 
     private static Collector ownCollector() {
@@ -175,24 +179,21 @@ final class MemoryRelease {
         return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     }
 
-    private void run(LongSupplier heldBytes) {
+    private void look(LongSupplier heldBytes) {
         try {
-            while (true) {
-                Thread.sleep(LOOK_MILLIS);
-                Heap heap = Heap.now(heldBytes);
-                if (isDue(heap)) {
-                    boolean isCompact = shrinkHeap(heldBytes);
-                    command("systemTrimNativeHeap");
-                    settled(Heap.now(heldBytes));
-                    if (!isCompact) {
-                        settledOldBytes = 0; // So that it is tried again when the node is idle.
-                    }
-                } else if (hasDoubled(heap)) {
-                    // Collect without shrinking. The node may be busy, so a smaller heap would grow again at once, and
-                    // the young generation would move to memory pages that were not resident before.
-                    collect(option(MIN_FREE), "100");
-                    collected(Heap.now(heldBytes));
+            Heap heap = Heap.now(heldBytes);
+            if (isDue(heap)) {
+                boolean isCompact = shrinkHeap(heldBytes);
+                command("systemTrimNativeHeap");
+                settled(Heap.now(heldBytes));
+                if (!isCompact) {
+                    settledOldBytes = 0; // So that it is tried again when the node is idle.
                 }
+            } else if (hasDoubled(heap)) {
+                // Collect without shrinking. The node may be busy, so a smaller heap would grow again at once, and
+                // the young generation would move to memory pages that were not resident before.
+                collect(option(MIN_FREE), "100");
+                collected(Heap.now(heldBytes));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

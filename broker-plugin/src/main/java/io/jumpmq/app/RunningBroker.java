@@ -12,9 +12,9 @@ import io.jumpmq.management.api.parameters.IgnoredSettingsLog;
 import io.jumpmq.management.api.parameters.ReplicationLog;
 import io.jumpmq.management.api.queues.QueueEventLog;
 import io.jumpmq.management.api.rings.RingLog;
-import io.jumpmq.management.metrics.AlarmLog;
 import io.jumpmq.management.node.Availability;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.review.NodeReview;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.security.LoginGuard;
@@ -60,7 +60,7 @@ final class RunningBroker implements AutoCloseable {
     private final Authenticator authenticator;
     private final AmqpServer server;
     private final List<Listener> listeners = new ArrayList<>();
-    private final AlarmLog alarms;
+    private final NodeReview review;
     private final Watchdog watchdog;
     private final Shovels shovels;
     private final StartupImport startupImport;
@@ -79,7 +79,7 @@ final class RunningBroker implements AutoCloseable {
         this.cluster = cluster;
         this.plugins = plugins;
         this.node = node;
-        this.alarms = new AlarmLog(node);
+        this.review = new NodeReview(node);
         this.watchdog = new Watchdog(
                 node,
                 Stream.concat(
@@ -285,7 +285,7 @@ final class RunningBroker implements AutoCloseable {
         loops.close();
         long orphans = node.memory().connections().orphans();
         node.broker().counters().drops().count(DropReason.PUBLISHER_GONE, "the stopping node", orphans);
-        alarms.close();
+        review.close();
         if (store != null) {
             try {
                 store.close(seen);

@@ -1,12 +1,10 @@
 package io.jumpmq.transport;
 
-import io.jumpmq.watch.DaemonThreads;
+import io.jumpmq.watch.GuardedTimer;
 import java.nio.file.FileSystemException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,20 +15,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
-    private static final long POLL_SECONDS = 1;
+    private static final long POLL_MILLIS = 1_000;
 
     private final List<Watched> watched;
-    private final ScheduledExecutorService poller = DaemonThreads.timer("jumpmq-certificates");
+    private final GuardedTimer poller = new GuardedTimer("jumpmq-certificates");
 
     /** Creates a watch that does not poll yet. */
     public CertificateWatch(Collection<Tls> all) {
         watched = all.stream().distinct().map(Watched::new).toList();
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // A poll logs its failures.
     public void start() {
         if (!watched.isEmpty()) {
-            poller.scheduleWithFixedDelay(this::poll, POLL_SECONDS, POLL_SECONDS, TimeUnit.SECONDS);
+            poller.repeat(this::poll, POLL_MILLIS);
         }
     }
 
@@ -45,7 +42,7 @@ public final class CertificateWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        poller.shutdownNow();
+        poller.close();
     }
 
     private static final class Watched {

@@ -1,7 +1,5 @@
 package io.jumpmq.watch;
 
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 
 /** Creates background threads, which do not keep the process alive. */
@@ -14,10 +12,5 @@ public final class DaemonThreads {
             thread.setDaemon(true);
             return thread;
         };
-    }
-
-    /** A scheduler with one such thread. */
-    public static ScheduledExecutorService timer(String name) {
-        return Executors.newSingleThreadScheduledExecutor(named(name));
     }
 }

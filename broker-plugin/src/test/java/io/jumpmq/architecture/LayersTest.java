@@ -1,8 +1,12 @@
 package io.jumpmq.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -10,9 +14,12 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaPackage;
+import io.jumpmq.watch.GuardedTimer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -156,6 +163,28 @@ class LayersTest {
                 .check(CLASSES);
     }
 
+    /**
+     * Any other scheduler silently cancels a task that throws. {@code Ticks} repeats only {@code Loop.run}, which catches
+     * everything, and a shovel's connection needs a scheduler for the heartbeats of RabbitMQ's client.
+     */
+    @Test
+    void onlyTheGuardedTimerSchedulesPeriodicWork() {
+        DescribedPredicate<JavaClass> unguarded = not(belongToAnyOf(GuardedTimer.class));
+        noClasses()
+                .that(unguarded.and(not(nameMatching("io.jumpmq.transport.Ticks(\\$.*)?"))))
+                .should()
+                .accessTargetWhere(target(nameMatching("scheduleAtFixedRate|scheduleWithFixedDelay")))
+                .check(CLASSES);
+        noClasses()
+                .that(unguarded.and(not(name("io.jumpmq.transport.shovel.OutgoingConnection"))))
+                .should()
+                .accessTargetWhere(target(nameMatching("new\\w*Scheduled(Executor|ThreadPool)")))
+                .orShould()
+                .dependOnClassesThat()
+                .haveNameMatching("java.util.(Timer|concurrent.ScheduledThreadPoolExecutor)|.*HashedWheelTimer")
+                .check(CLASSES);
+    }
+
     @Test
     void thereAreNoCyclesAmongPackages() {
         slices().matching("io.jumpmq.(**)").should().beFreeOfCycles().check(CLASSES);
@@ -164,7 +193,7 @@ class LayersTest {
     /** Each row has a package and all its subpackages, in the order that its {@code package-info.java} gives. */
     @ParameterizedTest
     @CsvSource({
-        "io.jumpmq.management, metrics definitions api stats node http",
+        "io.jumpmq.management, review metrics definitions api stats node http",
         "io.jumpmq.management.api, problems contents cluster nodes exchanges rings queues status connections"
                 + " parameters access common",
         "io.jumpmq.broker.queue.elastic, diagnosis balancing members paging lines turns keys"

@@ -2,10 +2,8 @@ package io.jumpmq.app.cluster;
 
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.cluster.ClusterNode;
-import io.jumpmq.watch.DaemonThreads;
+import io.jumpmq.watch.GuardedTimer;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Repeats peer discovery on a node that is already a cluster member, and exchanges addresses with the nodes that it
@@ -24,7 +22,7 @@ final class Rediscovery implements AutoCloseable {
 
     private final Discovery discovery;
     private final ClusterNode node;
-    private final ScheduledExecutorService thread = DaemonThreads.timer("jumpmq-discovery");
+    private final GuardedTimer timer = new GuardedTimer("jumpmq-discovery");
     private long rounds;
 
     Rediscovery(Discovery discovery, ClusterNode node) {
@@ -32,9 +30,8 @@ final class Rediscovery implements AutoCloseable {
         this.node = node;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The task ends with the thread.
     void start() {
-        thread.scheduleWithFixedDelay(this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+        timer.repeat(this::round, ROUND_MILLIS);
     }
 
     private void round() {
@@ -50,6 +47,6 @@ final class Rediscovery implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        timer.close();
     }
 }

@@ -1,7 +1,6 @@
 package io.jumpmq.app.startup;
 
-import io.jumpmq.watch.DaemonThreads;
-import java.util.concurrent.ScheduledExecutorService;
+import io.jumpmq.watch.GuardedTimer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -11,7 +10,6 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /** Logs the progress of a slow start, so that an operator sees that it continues, or what it waits for. */
-@SuppressWarnings("FutureReturnValueIgnored") // The task ends with the timer.
 public final class StartReport implements AutoCloseable {
     /** Marks the progress lines, so that a configuration check does not take them for warnings. */
     public static final Marker PROGRESS = MarkerFactory.getMarker("progress");
@@ -22,7 +20,7 @@ public final class StartReport implements AutoCloseable {
 
     private final long startedNanos = System.nanoTime();
     private final Consumer<String> output;
-    private final ScheduledExecutorService timer = DaemonThreads.timer("jumpmq-start-report");
+    private final GuardedTimer timer = new GuardedTimer("jumpmq-start-report");
     private volatile Supplier<String> stage = () -> "initializing";
 
     public StartReport() {
@@ -31,7 +29,7 @@ public final class StartReport implements AutoCloseable {
 
     public StartReport(Consumer<String> output, long firstMillis, long everyMillis) {
         this.output = output;
-        timer.scheduleWithFixedDelay(this::tell, firstMillis, everyMillis, TimeUnit.MILLISECONDS);
+        timer.repeat(this::tell, firstMillis, everyMillis);
     }
 
     public static void log(String line) {
@@ -58,6 +56,6 @@ public final class StartReport implements AutoCloseable {
 
     @Override
     public void close() {
-        timer.shutdownNow();
+        timer.close();
     }
 }

@@ -1,10 +1,8 @@
 package io.jumpmq.app.watchdog;
 
-import io.jumpmq.watch.DaemonThreads;
+import io.jumpmq.watch.GuardedTimer;
 import io.jumpmq.watch.WatchedThread;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -12,34 +10,32 @@ import java.util.function.Predicate;
 public final class StartWatchdog {
 
     private final Consumer<String> onHang;
-    private final ScheduledExecutorService timer;
+    private final GuardedTimer timer;
     private final long hungMillis = WatchdogLimits.current().hungMillis();
 
     /** @param onHang receives the reason, at most once */
     public StartWatchdog(Consumer<String> onHang) {
-        this(onHang, DaemonThreads.timer(Watchdog.THREAD_NAME));
+        this(onHang, Watchdog.newTimer());
     }
 
-    StartWatchdog(Consumer<String> onHang, ScheduledExecutorService timer) {
+    StartWatchdog(Consumer<String> onHang, GuardedTimer timer) {
         this.onHang = onHang;
         this.timer = timer;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The task ends with the timer.
     public void watch(List<WatchedThread> watched, Predicate<Thread> mayWaitForDisk) {
         StuckThreads threads = Watchdog.stuckThreads(watched, mayWaitForDisk);
-        timer.scheduleWithFixedDelay(
-                () -> check(threads), Watchdog.PERIOD_MILLIS, Watchdog.PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+        timer.repeat(() -> check(threads), Watchdog.PERIOD_MILLIS);
     }
 
     private synchronized void check(StuckThreads threads) {
-        if (timer.isShutdown()) {
+        if (timer.isStopped()) {
             return;
         }
         threads.check(Watchdog.PERIOD_MILLIS);
         String hang = Watchdog.describe(threads.stuckFor(hungMillis), hungMillis);
         if (!hang.isEmpty()) {
-            timer.shutdown();
+            timer.stop();
             onHang.accept("the start cannot finish, because the " + hang
                     + ". If the logged stack shows a plugin, remove or replace its jar");
         }
@@ -47,6 +43,6 @@ public final class StartWatchdog {
 
     /** No check runs after this has returned. */
     public synchronized void stop() {
-        timer.shutdown();
+        timer.stop();
     }
 }

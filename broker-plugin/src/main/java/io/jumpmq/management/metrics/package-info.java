@@ -1,4 +1,4 @@
-/** Monitoring: the Prometheus endpoint with its metric families, and the log lines for alarms and dropped messages. */
+/** The Prometheus endpoint with its metric families. */
 @NullMarked
 package io.jumpmq.management.metrics;
 

@@ -1,5 +1,6 @@
 package io.jumpmq.app.watchdog;
 
+import io.jumpmq.watch.GuardedTimer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledFuture;
@@ -15,6 +16,11 @@ final class ManualTimer extends ScheduledThreadPoolExecutor {
 
     ManualTimer() {
         super(0);
+    }
+
+    /** A watchdog's timer that runs on this one. */
+    GuardedTimer guarded() {
+        return new GuardedTimer(this, Watchdog::reportFailure);
     }
 
     @Override

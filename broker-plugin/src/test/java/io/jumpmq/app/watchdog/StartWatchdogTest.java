@@ -12,7 +12,7 @@ class StartWatchdogTest {
     private final StickingThread loop = StickingThread.waiting("catalog loop");
     private final ManualTimer timer = new ManualTimer();
     private final List<String> hangs = new ArrayList<>();
-    private final StartWatchdog watchdog = new StartWatchdog(hangs::add, timer);
+    private final StartWatchdog watchdog = new StartWatchdog(hangs::add, timer.guarded());
     private boolean isDiskBusy;
 
     @BeforeEach

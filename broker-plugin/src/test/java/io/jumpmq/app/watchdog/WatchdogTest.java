@@ -212,7 +212,8 @@ class WatchdogTest {
     }
 
     private Watchdog watchdog(@Nullable Membership membership, boolean pausesInMinority) {
-        return new Watchdog(node, List.of(loop, catalog, writer), disk, membership, pausesInMinority, actions, timer);
+        return new Watchdog(
+                node, List.of(loop, catalog, writer), disk, membership, pausesInMinority, actions, timer.guarded());
     }
 
     private Watchdog start() {

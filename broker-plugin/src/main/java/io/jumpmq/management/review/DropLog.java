@@ -1,4 +1,4 @@
-package io.jumpmq.management.metrics;
+package io.jumpmq.management.review;
 
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;

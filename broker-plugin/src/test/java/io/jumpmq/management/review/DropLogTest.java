@@ -1,4 +1,4 @@
-package io.jumpmq.management.metrics;
+package io.jumpmq.management.review;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.jumpmq.management.metrics;
+package io.jumpmq.management.review;
 
 import io.jumpmq.management.node.StuckQueue;
 import java.util.HashMap;
