@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.amqp.Environment;
 import com.rabbitmq.client.amqp.impl.AmqpEnvironmentBuilder;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -97,9 +97,8 @@ class ClientsIT {
                 ssl_cert_login_from = common_name
                 anonymous_login_user = guest
                 """.formatted(server.certificate(), server.key(), client.certificate()));
-        broker = new ProcessBuilder(
-                        java(),
-                        ProcessLogs.ASSERTIONS,
+        broker = BrokerProcess.java(
+                        folder.resolve("broker.log"),
                         "-jar",
                         Path.of("target", "jumpmq.jar").toAbsolutePath().toString(),
                         "server",
@@ -109,7 +108,6 @@ class ClientsIT {
                         settings.toString(),
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(ProcessLogs.appendTo(folder.resolve("broker.log")))
                 .start();
         BufferedReader banner = new BufferedReader(new InputStreamReader(broker.getInputStream(), UTF_8));
         Matcher matcher = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+).* with TLS on 127\\.0\\.0\\.1:(\\d+)")

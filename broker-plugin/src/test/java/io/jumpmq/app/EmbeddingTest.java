@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.management.Api;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import io.jumpmq.transport.Openssl;
 import io.jumpmq.transport.Tls;
 import java.io.File;
@@ -128,16 +128,14 @@ class EmbeddingTest {
                         "netty-tcnative-boringssl-static");
         Openssl openssl = new Openssl(folder);
         openssl.selfSigned("server");
-        Process application = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        ProcessLogs.ASSERTIONS,
+        Process application = BrokerProcess.java(
+                        folder.resolve("err"),
                         "-cp",
                         classPathWithout(optional),
                         Application.class.getName(),
                         folder.resolve("data").toString(),
                         openssl.file("server.crt").toString(),
                         openssl.file("server.key").toString())
-                .redirectError(ProcessLogs.appendTo(folder.resolve("err")))
                 .start();
         String output = new String(application.getInputStream().readAllBytes(), UTF_8);
         assertThat(application.waitFor())

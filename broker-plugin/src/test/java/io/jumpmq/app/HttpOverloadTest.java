@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -144,11 +144,10 @@ class HttpOverloadTest {
 
     private Process start(int http, int https, int prometheus) throws Exception {
         TestCertificate certificate = TestCertificate.of(folder, "own", 10);
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        return BrokerProcess.java(
+                        folder.resolve("log"),
                         "-Xmx256m",
                         "-XX:TieredStopAtLevel=1",
-                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",
@@ -171,7 +170,6 @@ class HttpOverloadTest {
                         "log.console.level=error",
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
     }
 

@@ -1,6 +1,5 @@
 package io.jumpmq.app;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
@@ -8,6 +7,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
+import io.jumpmq.testing.BrokerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,11 +96,14 @@ class LargeMessagesIT {
 
         assertThat(node.log()).contains(warning);
 
-        List<String> command = ServerJar.command(List.of("-Xmx256m"), "config");
-        command.addAll(List.of(
-                "check",
-                Files.writeString(folder.resolve("jumpmq.conf"), SETTING).toString()));
-        Process check = new ProcessBuilder(command).redirectErrorStream(true).start();
-        assertThat(new String(check.getInputStream().readAllBytes(), UTF_8)).contains("warning: " + warning);
+        Path log = folder.resolve("check.log");
+        ProcessBuilder check = BrokerProcess.withOutputInLog(ServerJar.process(log, List.of("-Xmx256m"), "config"));
+        check.command()
+                .addAll(List.of(
+                        "check",
+                        Files.writeString(folder.resolve("jumpmq.conf"), SETTING)
+                                .toString()));
+        check.start().waitFor();
+        assertThat(Files.readString(log)).contains("warning: " + warning);
     }
 }

@@ -7,7 +7,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
@@ -63,9 +63,9 @@ class LauncherIT {
 
     @Test
     void theServerServesClientsAndStopsOnSigterm() throws Exception {
-        Process server = new ProcessBuilder(
-                        "env",
-                        "JUMPMQ_JAVA_OPTS=" + ProcessLogs.ASSERTIONS,
+        Process server = BrokerProcess.launcher(
+                        folder.resolve("log"),
+                        List.of(),
                         LAUNCHER.toString(),
                         "server",
                         "--host",
@@ -78,7 +78,6 @@ class LauncherIT {
                         "0",
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
         try (BufferedReader banner = new BufferedReader(new InputStreamReader(server.getInputStream(), UTF_8))) {
             Matcher port = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+)").matcher(String.valueOf(banner.readLine()));

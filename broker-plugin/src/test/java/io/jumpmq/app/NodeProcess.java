@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import io.jumpmq.testing.Timeouts;
 import java.io.IOException;
 import java.net.URI;
@@ -90,15 +90,14 @@ final class NodeProcess {
         return this;
     }
 
-    private List<String> command(String role) throws IOException {
-        return launcher == null
-                ? ServerJar.command(javaOptions, role)
-                : new ArrayList<>(List.of(
-                        "env",
-                        "JUMPMQ_JAVA_OPTS=-XX:TieredStopAtLevel=1 " + ProcessLogs.ASSERTIONS + " "
-                                + String.join(" ", javaOptions),
-                        launcher.toString(),
-                        role));
+    private ProcessBuilder builder(String role) throws IOException {
+        Path log = folder.resolve(name + ".log");
+        if (launcher == null) {
+            return ServerJar.process(log, javaOptions, role);
+        }
+        List<String> options = Stream.concat(Stream.of("-XX:TieredStopAtLevel=1"), javaOptions.stream())
+                .toList();
+        return BrokerProcess.launcher(log, options, launcher.toString(), role);
     }
 
     /** Starts the node, and does not wait for it. */
@@ -107,7 +106,7 @@ final class NodeProcess {
     }
 
     NodeProcess startAsRouter(NodeProcess member) throws IOException {
-        return launch(command("router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
+        return launch(builder("router"), clusterOptions("--join", "127.0.0.1:" + member.clusterPort));
     }
 
     private List<String> clusterOptions(String... more) {
@@ -127,12 +126,14 @@ final class NodeProcess {
 
     /** Starts the node with only these cluster options. */
     NodeProcess startWith(List<String> options) throws IOException {
-        List<String> command = command("server");
-        command.addAll(List.of("--data-dir", directory().toString(), "--set", "jumpmq.store.segment_size=4MiB"));
-        return launch(command, options);
+        ProcessBuilder builder = builder("server");
+        builder.command()
+                .addAll(List.of("--data-dir", directory().toString(), "--set", "jumpmq.store.segment_size=4MiB"));
+        return launch(builder, options);
     }
 
-    private NodeProcess launch(List<String> command, List<String> options) throws IOException {
+    private NodeProcess launch(ProcessBuilder builder, List<String> options) throws IOException {
+        List<String> command = builder.command();
         command.addAll(List.of(
                 "--host",
                 host,
@@ -147,10 +148,7 @@ final class NodeProcess {
         command.addAll(options);
         command.addAll(0, wrapper);
 
-        process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessLogs.appendTo(folder.resolve(name + ".log")))
-                .start();
+        process = BrokerProcess.withOutputInLog(builder).start();
         return this;
     }
 

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
@@ -39,10 +39,9 @@ class NodeSettingsTest {
 
     @BeforeEach
     void start() throws IOException {
-        process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        process = BrokerProcess.java(
+                        folder.resolve("log"),
                         "-XX:TieredStopAtLevel=1",
-                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",
@@ -60,7 +59,6 @@ class NodeSettingsTest {
                         "--set=hipe_compile=false",
                         "--set=jumpmq.quorum_queue.default_delivery_limit=1",
                         "--data-dir=" + folder.resolve("data"))
-                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
         try (BufferedReader out = process.inputReader(UTF_8)) {
             Matcher ready = ADDRESS.matcher(out.readLine());

@@ -10,7 +10,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.OpeningFrames;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import io.jumpmq.value.FieldTable;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -76,11 +76,10 @@ class OverloadIT {
 
     @BeforeEach
     void start() throws IOException {
-        process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        process = BrokerProcess.java(
+                        folder.resolve("log"),
                         HEAP,
                         "-XX:TieredStopAtLevel=1",
-                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         "io.jumpmq.app.Main",
@@ -95,7 +94,6 @@ class OverloadIT {
                         "none",
                         "--data-dir",
                         folder.resolve("data").toString())
-                .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
                 .start();
         BufferedReader out = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
         String line = String.valueOf(out.readLine());

@@ -47,7 +47,7 @@ class RollingUpgradeIT {
 
     @Test
     void noConfirmedMessageIsLostAndAllNodesRouteAlike(@TempDir Path folder) throws Exception {
-        ServerJar.command(List.of()); // Prepares this build's jar now, so that no node is down while that happens.
+        ServerJar.prepareArchive(); // Prepares this build's jar now, so that no node is down while that happens.
         NodeProcess.startThree(folder, processes, release);
         List<NodeProcess> nodes = List.copyOf(processes);
         String version = nodes.get(0).get("overview").path("product_version").asText();

@@ -2,14 +2,13 @@ package io.jumpmq.app;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import io.jumpmq.testing.BrokerProcess;
 import io.jumpmq.testing.DirectoryTrees;
-import io.jumpmq.testing.ProcessLogs;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -29,12 +28,24 @@ public final class ServerJar {
 
     private ServerJar() {}
 
-    /** The command, up to the server's own options. */
-    public static List<String> command(List<String> javaOptions) throws IOException {
-        return command(javaOptions, "server");
+    /** A process of the jar with a command such as {@code server}. The caller adds that command's own options. */
+    public static ProcessBuilder process(Path log, List<String> javaOptions, String role) throws IOException {
+        ProcessBuilder builder = BrokerProcess.java(
+                log,
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-XX:MetaspaceSize=64m",
+                "-XX:-UsePerfData",
+                "-Xlog:cds=off",
+                "-Xlog:cds+dynamic=off",
+                prepareArchive());
+        builder.command().addAll(javaOptions);
+        builder.command().addAll(List.of("-jar", JAR.toString(), role));
+        return builder;
     }
 
-    static synchronized List<String> command(List<String> javaOptions, String role) throws IOException {
+    /** Creates the archive unless it is current, and returns the Java option for it. */
+    static synchronized String prepareArchive() throws IOException {
         if (classes.isEmpty()) {
             try {
                 updateArchive();
@@ -43,19 +54,7 @@ public final class ServerJar {
                 classes = Files.exists(ARCHIVE) ? "-XX:SharedArchiveFile=" + ARCHIVE : "-Xshare:auto";
             }
         }
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                ProcessLogs.ASSERTIONS,
-                "-XX:+UseSerialGC",
-                "-XX:MetaspaceSize=64m",
-                "-XX:-UsePerfData",
-                "-Xlog:cds=off",
-                "-Xlog:cds+dynamic=off",
-                classes));
-        command.addAll(javaOptions);
-        command.addAll(List.of("-jar", JAR.toString(), role));
-        return command;
+        return classes;
     }
 
     private static void updateArchive() throws IOException {

@@ -17,7 +17,6 @@ import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.qpid.protonj2.client.exceptions.ClientException;
 import io.jumpmq.app.ServerJar;
-import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -266,7 +265,8 @@ class CrashIT {
         private final int port;
 
         Broker() throws IOException {
-            List<String> command = ServerJar.command(List.of());
+            ProcessBuilder builder = ServerJar.process(folder.resolve("log"), List.of(), "server");
+            List<String> command = builder.command();
             command.addAll(List.of(
                     "--host",
                     "127.0.0.1",
@@ -284,9 +284,7 @@ class CrashIT {
                     "handshake_timeout=60000",
                     "--set",
                     "log.console.level=warning"));
-            process = new ProcessBuilder(command)
-                    .redirectError(ProcessLogs.appendTo(folder.resolve("log")))
-                    .start();
+            process = builder.start();
             BufferedReader banner = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
             String line = String.valueOf(banner.readLine());
             Matcher matcher = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+)").matcher(line);

@@ -10,7 +10,6 @@ import io.jumpmq.app.JumpMq;
 import io.jumpmq.app.ServerJar;
 import io.jumpmq.store.StoreSettings;
 import io.jumpmq.store.StoreSettings.OnDamage;
-import io.jumpmq.testing.ProcessLogs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -95,16 +94,15 @@ final class ServedBroker implements AutoCloseable {
     /** The jar, in a process of its own. Its log goes to a file beside the directory. */
     static ServedBroker process(Path directory, String... settings) throws IOException, RefusedException {
         Path log = directory.resolveSibling(directory.getFileName() + ".log");
-        List<String> command = ServerJar.command(List.of());
+        ProcessBuilder builder = ServerJar.process(log, List.of(), "server");
+        List<String> command = builder.command();
         command.addAll(List.of("--host", "127.0.0.1", "--port", "0", "--management-port", "0"));
         command.addAll(List.of("--prometheus-port", "none", "--data-dir", directory.toString()));
         command.addAll(List.of("--set", "jumpmq.store.segment_size=4MiB", "--set", "log.console.level=warning"));
         for (String setting : settings) {
             command.addAll(List.of("--set", setting));
         }
-        Process process = new ProcessBuilder(command)
-                .redirectError(ProcessLogs.appendTo(log))
-                .start();
+        Process process = builder.start();
         BufferedReader banner = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8));
         String line = String.valueOf(banner.readLine());
         Matcher ports = Pattern.compile("on 127\\.0\\.0\\.1:(\\d+), management on http://127\\.0\\.0\\.1:(\\d+)")

@@ -1,13 +1,14 @@
 package io.jumpmq.dist;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.JumpMq;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
+import io.jumpmq.testing.ExpectedLog;
 import java.io.File;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -39,35 +40,36 @@ class ExcludedLibrariesTest {
     }
 
     @Test
-    void aBrokerServesAmqpWithoutTheHttpLibraries(@TempDir Path data) throws Exception {
-        assertThat(runWithout(EXCLUDED, "undertow", data, 0)).contains("frame type 1");
+    void aBrokerServesAmqpWithoutTheHttpLibraries(@TempDir Path folder) throws Exception {
+        assertThat(runWithout(EXCLUDED, "undertow", folder, 0)).contains("frame type 1");
     }
 
     @Test
-    void theErrorForAMissingNettySuggestsTheEmbeddedArtifact(@TempDir Path data) throws Exception {
-        assertThat(runWithout(Pattern.compile(".*/netty-transport.*"), "netty-transport", data, 1))
+    @ExpectedLog("ClassNotFoundException: io.netty.")
+    void theErrorForAMissingNettySuggestsTheEmbeddedArtifact(@TempDir Path folder) throws Exception {
+        assertThat(runWithout(Pattern.compile(".*/netty-transport.*"), "netty-transport", folder, 1))
                 .contains("io/netty/", "io.jumpmq:jumpmq-embedded");
     }
 
     /** Runs an application without the matching jars on its class path, and returns its output. */
-    private static String runWithout(Pattern jars, String library, Path data, int exitCode) throws Exception {
+    private static String runWithout(Pattern jars, String library, Path folder, int exitCode) throws Exception {
         String[] all = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
                 .split(File.pathSeparator);
         List<String> kept =
                 Arrays.stream(all).filter(jars.asMatchPredicate().negate()).toList();
         assertThat(kept).hasSizeLessThan(all.length).noneMatch(entry -> entry.contains(library));
-        Process application = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        Path log = folder.resolve("log");
+        Process application = BrokerProcess.withOutputInLog(BrokerProcess.java(
+                        log,
                         "-XX:TieredStopAtLevel=1",
-                        ProcessLogs.ASSERTIONS,
                         "-cp",
                         String.join(File.pathSeparator, kept),
                         Application.class.getName(),
-                        data.toString())
-                .redirectErrorStream(true)
+                        folder.resolve("data").toString()))
                 .start();
-        String output = new String(application.getInputStream().readAllBytes(), UTF_8);
-        assertThat(application.waitFor()).as(output).isEqualTo(exitCode);
+        int code = application.waitFor();
+        String output = Files.readString(log);
+        assertThat(code).as(output).isEqualTo(exitCode);
         return output;
     }
 }

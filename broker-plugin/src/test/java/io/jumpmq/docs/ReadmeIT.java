@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.jumpmq.app.Ports;
-import io.jumpmq.testing.ProcessLogs;
+import io.jumpmq.testing.BrokerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,10 +122,11 @@ class ReadmeIT {
         }
     }
 
-    private ProcessBuilder shell(String command) {
-        ProcessBuilder builder = new ProcessBuilder("sh", "-c", "exec " + here(command))
-                .directory(folder.toFile())
-                .redirectErrorStream(true);
+    private ProcessBuilder shell(String command, Path log) {
+        List<String> options = List.of("-XX:TieredStopAtLevel=1", "-Djumpmq.interactive=true");
+        ProcessBuilder builder = BrokerProcess.withOutputInLog(
+                        BrokerProcess.launcher(log, options, "sh", "-c", "exec " + here(command)))
+                .directory(folder.toFile());
         builder.environment().put("RABBITMQ_NODE_PORT", Integer.toString(amqp));
         builder.environment().put("JUMPMQ_MANAGEMENT_TCP_PORT", Integer.toString(http));
         if (command.contains("management.ssl")) {
@@ -138,8 +139,6 @@ class ReadmeIT {
         builder.environment().put("JUMPMQ_URI", "http://localhost:" + http);
         builder.environment().put("JUMPMQ_AMQP_URI", "amqp://localhost:" + amqp);
         builder.environment().put("AMQP_URI", "amqp://localhost:" + amqp);
-        builder.environment()
-                .put("JUMPMQ_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djumpmq.interactive=true " + ProcessLogs.ASSERTIONS);
         builder.environment().put("BASE", Integer.toString(CLUSTER_PORTS));
         return builder;
     }
@@ -158,9 +157,7 @@ class ReadmeIT {
 
     private Process start(Example example) throws Exception {
         Path log = Files.createTempFile(folder, "server", ".log");
-        Process process = shell(example.command())
-                .redirectOutput(ProcessLogs.appendTo(log))
-                .start();
+        Process process = shell(example.command(), log).start();
         await().atMost(Duration.ofSeconds(PATIENCE_SECONDS))
                 .until(() -> !process.isAlive() || Files.readString(log).matches("(?s).*is ready.*\n"));
         assertThat(process.isAlive()).as("%s runs", example.command()).isTrue();
@@ -171,12 +168,10 @@ class ReadmeIT {
     }
 
     private List<String> run(Example example) throws Exception {
-        Path out = folder.resolve("out");
+        Path out = Files.createTempFile(folder, "command", ".log");
         Path in = Files.writeString(folder.resolve("in"), "y\n");
-        Process process = shell(example.command())
-                .redirectInput(in.toFile())
-                .redirectOutput(out.toFile())
-                .start();
+        Process process =
+                shell(example.command(), out).redirectInput(in.toFile()).start();
         assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS))
                 .as(example.command())
                 .isTrue();
