@@ -462,6 +462,7 @@ final class KeyTable implements Suspects.Turns {
         return new StuckFigures(
                 states.stuckCount(),
                 0,
+                false,
                 null,
                 crashing.size(),
                 parked.keys(),

@@ -30,32 +30,6 @@ public record StuckFigures(
         long parkedMessages,
         int heldBuckets,
         long oldestSinceMillis) {
-    /** Statistics in which no overdue key is passed. */
-    public StuckFigures(
-            int stuckKeys,
-            int overdueKeys,
-            @Nullable HungMessage hangsAgain,
-            int crashingKeys,
-            int parkedKeys,
-            int pausedKeys,
-            int postponedKeys,
-            long parkedMessages,
-            int heldBuckets,
-            long oldestSinceMillis) {
-        this(
-                stuckKeys,
-                overdueKeys,
-                false,
-                hangsAgain,
-                crashingKeys,
-                parkedKeys,
-                pausedKeys,
-                postponedKeys,
-                parkedMessages,
-                heldBuckets,
-                oldestSinceMillis);
-    }
-
     /**
      * Whether the keys need no operator yet. Either consumers only hold them while they work on others, or they are retried within
      * the queue's expected wait. A paused key, or a message that crashes consumers, is no matter of time.
