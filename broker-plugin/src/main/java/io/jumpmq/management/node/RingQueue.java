@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
  * A queue that this node leads, and that has a {@link Membership} in a ring. Any thread may read these values; they may
  * be slightly out of date.
  *
- * @param unusedMillis for how long it has had no consumer, no {@code basic.get} and no operator's pause
- * @param hasUnusedBacklogSinceStart see {@link QueueLeader#hasUnusedBacklogSinceStart}
+ * @param unusedMillis for how long it has had no consumer, no {@code basic.get} and no operator's pause; see {@link #unusedMillisOf}
+ * @param hasUnusedBacklogSinceStart see {@link QueueLeader#hasUnusedBacklogSinceStart}; false while its messages wait as expected
  */
 public record RingQueue(
         ExchangeRecord ring,
@@ -72,10 +72,24 @@ public record RingQueue(
             List<RingQueue> all, Node node, ExchangeRecord ring, QueueRecord queue, Membership membership) {
         QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
         if (leader != null) {
-            long unusedMillis = Math.max(0, node.clock().nowMillis() - leader.unusedSinceMillis());
-            all.add(new RingQueue(
-                    ring, queue, membership, leader.figures(), unusedMillis, leader.hasUnusedBacklogSinceStart()));
+            all.add(of(ring, queue, membership, leader, node.clock().nowMillis()));
         }
+    }
+
+    /** Reads a queue's values from its leader. */
+    public static RingQueue of(
+            ExchangeRecord ring, QueueRecord queue, Membership membership, QueueLeader leader, long nowMillis) {
+        boolean hasUnusedBacklog = leader.hasUnusedBacklogSinceStart() && !leader.waitsAsExpected();
+        return new RingQueue(
+                ring, queue, membership, leader.figures(), unusedMillisOf(leader, nowMillis), hasUnusedBacklog);
+    }
+
+    /**
+     * For how long the status counts a queue as unused. That is 0 while its messages {@linkplain QueueLeader#waitsAsExpected wait as
+     * expected}, because it then needs no consumer yet.
+     */
+    public static long unusedMillisOf(QueueLeader leader, long nowMillis) {
+        return leader.waitsAsExpected() ? 0 : Math.max(0, nowMillis - leader.unusedSinceMillis());
     }
 
     /** Whether it is on the ring and has a consumer, so that it could take over the keys of another queue. */

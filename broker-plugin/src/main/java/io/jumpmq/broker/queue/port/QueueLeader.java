@@ -95,7 +95,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /**
      * Since when this leader has had no consumer, no {@code basic.get} and no operator's pause; {@link Long#MAX_VALUE}
-     * while it has a consumer, is paused or {@linkplain #waitsAsExpected needs none yet}. Any thread may call it.
+     * while it has a consumer or is paused. Any thread may call it.
      */
     long unusedSinceMillis();
 

@@ -14,6 +14,7 @@ import io.jumpmq.management.api.common.Needs;
 import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.management.api.common.Sequences;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
+import io.jumpmq.management.node.RingQueue;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ public final class RingQueueProblems {
         String backlog = "This queue of the ring '" + status.ring() + "' has "
                 + counted((long) figures.ready() + figures.unacknowledged(), "message");
         String innocent = WaitAdvice.ofWaiting(queue, late.age().millis());
-        long unusedMillis = nowMillis - leader.unusedSinceMillis();
+        long unusedMillis = RingQueue.unusedMillisOf(leader, nowMillis);
         if (!isRetiring && figures.ready() > 0 && unusedMillis >= Problem.WAIT_MILLIS) { // It is behind an exchange.
             return problem()
                     .is(ProblemKind.NO_CONSUMERS, true, unusedMillis, backlog + " and no consumer.")

@@ -24,13 +24,7 @@ public record ListedProblem(
     /** The same for a queue that is bound to a ring. The row {@code abandoned} stands for all those of {@link UnservedProblem}. */
     public static List<ListedProblem> ofBound(
             VirtualHost vhost, ExchangeRecord ring, QueueRecord queue, QueueLeader leader, long nowMillis) {
-        boolean isUnserved = new RingQueue(
-                        ring,
-                        queue,
-                        RingQueue.Membership.BOUND,
-                        leader.figures(),
-                        Math.max(0, nowMillis - leader.unusedSinceMillis()),
-                        leader.hasUnusedBacklogSinceStart())
+        boolean isUnserved = RingQueue.of(ring, queue, RingQueue.Membership.BOUND, leader, nowMillis)
                 .mayBeUnserved();
         return Stream.concat(
                         reported(vhost, queue, leader, isUnserved, nowMillis),
