@@ -41,7 +41,7 @@ import java.util.Map;
  * message must have been processed; on the ring, it may instead have been dead-lettered or counted as dropped.
  * The {@link WorkLedger} checks order, duplicates, pauses and limits, and the {@link WaitInvariants} check after each tick
  * that healthy keys leave and that late messages are reported. The {@link OverlapInvariant} checks that a key has one worker,
- * and {@link ReplacedLeaders} that a replaced leader stops in time.
+ * and {@link ReplacedLeaderInvariant} that a replaced leader stops in time.
  * The {@link WorkPlan} may make the queues' internal limits small.
  */
 final class KeyedWorkStory extends Story {
@@ -86,7 +86,7 @@ final class KeyedWorkStory extends Story {
         jobs = new WorkLedger(counts, cluster::nowMillis, cluster::trace);
         nodes = new WorkNodes(cluster, jobs);
         WorkContext context =
-                new WorkContext(plan, dice, counts, cluster, nodes, jobs, new ReplacedLeaders(cluster, counts));
+                new WorkContext(plan, dice, counts, cluster, nodes, jobs, new ReplacedLeaderInvariant(cluster, counts));
         clients = new WorkClients(context);
         queues = new QueueOperator(context, clients);
         ring = new RingOperator(context, clients);

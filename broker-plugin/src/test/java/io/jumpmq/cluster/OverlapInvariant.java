@@ -15,7 +15,7 @@ import java.util.Map;
  *
  * <ul>
  * <li>The first worker's node has been declared down since that worker got its job.
- * <li>One of the workers got its job from a {@linkplain ReplacedLeaders replaced leader}, which cannot know what its successor
+ * <li>One of the workers got its job from a {@linkplain ReplacedLeaderInvariant replaced leader}, which cannot know what its successor
  *     delivers.
  * </ul>
  */
@@ -29,7 +29,7 @@ final class OverlapInvariant {
 
     private final ReplicatedCluster cluster;
     private final EventCounts counts;
-    private final ReplacedLeaders replaced;
+    private final ReplacedLeaderInvariant replaced;
     private Map<Delivery, Start> starts = new LinkedHashMap<>();
 
     OverlapInvariant(WorkContext context) {

@@ -1,6 +1,6 @@
 package io.jumpmq.cluster;
 
-import io.jumpmq.cluster.ReplacedLeaders.Replaced;
+import io.jumpmq.cluster.ReplacedLeaderInvariant.Replaced;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -39,7 +39,7 @@ final class WorkClient implements SimulatedClient.Listener {
 
     private final WorkPlan plan;
     private final WorkLedger jobs;
-    private final ReplacedLeaders replaced;
+    private final ReplacedLeaderInvariant replaced;
     private final SimulatedClient peer;
     private final NavigableMap<Long, Job> unconfirmed = new TreeMap<>();
     private final NavigableMap<Long, Job> held = new TreeMap<>();
@@ -68,7 +68,7 @@ final class WorkClient implements SimulatedClient.Listener {
     private boolean isBlocked;
     private boolean isCancelled;
 
-    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs, ReplacedLeaders replaced) {
+    WorkClient(ClusteredNode node, int id, WorkPlan plan, WorkLedger jobs, ReplacedLeaderInvariant replaced) {
         this.replaced = replaced;
         this.plan = plan;
         this.node = node;

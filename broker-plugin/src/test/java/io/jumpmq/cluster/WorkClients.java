@@ -41,7 +41,7 @@ final class WorkClients {
     private final ReplicatedCluster cluster;
     private final WorkNodes nodes;
     private final WorkLedger jobs;
-    private final ReplacedLeaders replaced;
+    private final ReplacedLeaderInvariant replaced;
     private final OverlapInvariant overlaps;
     private final List<WorkClient> clients = new ArrayList<>();
 

@@ -10,4 +10,4 @@ record WorkContext(
         ReplicatedCluster cluster,
         WorkNodes nodes,
         WorkLedger jobs,
-        ReplacedLeaders replaced) {}
+        ReplacedLeaderInvariant replaced) {}

@@ -3,7 +3,7 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.cluster.Job.Fate;
-import io.jumpmq.cluster.ReplacedLeaders.Replaced;
+import io.jumpmq.cluster.ReplacedLeaderInvariant.Replaced;
 import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;

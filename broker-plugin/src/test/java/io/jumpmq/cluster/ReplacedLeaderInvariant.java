@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * while another node lists a later one. The manual lets such a leader deliver to the consumers on its node for 10 s. Any
  * later delivery fails the story.
  */
-final class ReplacedLeaders {
+final class ReplacedLeaderInvariant {
     static final String DELIVERIES = "deliveries by a replaced leader";
 
     /** See "When a link is cut" in {@code docs/operate/cluster.md}. */
@@ -39,7 +39,7 @@ final class ReplacedLeaders {
     private final EventCounts counts;
     private final Map<Replica, Replaced> replaced = new HashMap<>();
 
-    ReplacedLeaders(ReplicatedCluster cluster, EventCounts counts) {
+    ReplacedLeaderInvariant(ReplicatedCluster cluster, EventCounts counts) {
         this.cluster = cluster;
         this.counts = counts;
     }
