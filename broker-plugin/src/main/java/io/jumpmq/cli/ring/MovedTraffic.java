@@ -2,6 +2,7 @@ package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.management.api.rings.RingWarnings;
 import io.jumpmq.ring.RingChange;
@@ -39,6 +40,17 @@ final class MovedTraffic {
      */
     static MovedTraffic ofFile(RingChange<String> change) {
         return of(Json.MAPPER.valueToTree(Map.of("warnings", new RingWarnings<>(change, RingFile::shown).ofBuckets())));
+    }
+
+    JsonNode document() {
+        return preview;
+    }
+
+    /** This forecast with one more field. */
+    MovedTraffic with(String field, JsonNode value) {
+        ObjectNode more = Json.MAPPER.createObjectNode();
+        preview.properties().forEach(one -> more.set(one.getKey(), one.getValue()));
+        return new MovedTraffic(more.set(field, value), delayWarnings);
     }
 
     /** A line for each warning about a ring change. */

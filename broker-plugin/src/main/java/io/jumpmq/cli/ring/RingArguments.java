@@ -61,8 +61,7 @@ public final class RingArguments {
         return (int) count;
     }
 
-    static RingPlan<String> plan(RingState<String> current, List<String> weights, Console console) {
-        Map<String, Integer> wanted = weights(weights);
+    static RingPlan<String> plan(RingState<String> current, Map<String, Integer> wanted, Console console) {
         Map<String, Integer> present = current.weights();
         wanted.forEach((name, weight) -> {
             if (weight == 0 && !present.containsKey(name)) {

@@ -3,7 +3,6 @@ package io.jumpmq.cli.ring;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
-import io.jumpmq.ring.RingPlan;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -35,6 +34,11 @@ final class RingPreviewCommand implements Callable<Integer> {
     @Option(names = "--set", paramLabel = "NAME=WEIGHT", description = "A destination's new weight. May be repeated.")
     private List<String> weights = List.of();
 
+    @Option(
+            names = "--minimal",
+            description = "Show the effect of 'ring set --minimal', which moves only the keys that must move.")
+    private boolean minimal;
+
     @Mixin
     private final BrokerOptions broker = new BrokerOptions();
 
@@ -48,29 +52,22 @@ final class RingPreviewCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         WantedWeights wanted = WantedWeights.of(file, arguments, weights);
+        WeightChange.Request request =
+                new WeightChange.Request(RingArguments.weights(wanted.weights()), minimal, false);
         if (file != null) {
             PinnedRing before = RingFile.readWithPins(file);
-            RingPlan<String> plan = RingArguments.plan(before.state(), wanted.weights(), console);
-            console.print(RingReport.planOfFile(
-                    file.toString(),
-                    plan,
-                    wanted.weights(),
-                    before.pinsAfter(RingArguments.weights(wanted.weights()), false),
-                    format));
+            WeightChange change = request.ofFile(file, before.state(), console);
+            console.print(
+                    RingReport.planOfFile(file.toString(), change, before.pinsAfter(change.weights(), false), format));
             return ExitCodes.OK;
         }
         LiveRing ring = broker.ring(wanted.exchange());
         PinnedRing before = ring.withPins();
-        RingPlan<String> plan = RingArguments.plan(before.state(), wanted.weights(), console);
-        RingHealth health = ring.health(plan.change());
+        WeightChange change = request.ofRing(ring, before.state(), console);
+        RingHealth health = ring.health(change.plan().change());
         console.print(RingReport.preview(
-                ring.title(),
-                plan,
-                ring.nodes(),
-                health,
-                before.pinsAfter(RingArguments.weights(wanted.weights()), false),
-                format));
-        health.warnOf(plan.change(), console);
+                ring.title(), change, ring.nodes(), health, before.pinsAfter(change.weights(), false), format));
+        health.warnOf(change.plan().change(), console);
         return ExitCodes.OK;
     }
 }

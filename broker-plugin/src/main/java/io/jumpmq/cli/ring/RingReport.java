@@ -182,7 +182,7 @@ public final class RingReport {
             String title, RingPlan<String> plan, MovedTraffic traffic, Map<String, Integer> pins, Format format) {
         return format == Format.json
                 ? Json.pretty(json(plan, traffic, pins))
-                : plan(title, plan, pins, movement(plan.change(), traffic));
+                : plan(title, plan, pins, movement(plan.change(), traffic)) + ScalingReport.text(traffic.document());
     }
 
     private static String plan(String title, RingPlan<String> plan, Map<String, Integer> pins, String movement) {
@@ -209,37 +209,40 @@ public final class RingReport {
      * Describes a planned change of weights for a ring file. If the ring uses RabbitMQ's hash algorithm, it also shows
      * which keys the same change would move on RabbitMQ.
      */
-    static String planOfFile(
-            String title, RingPlan<String> plan, List<String> weights, Map<String, Integer> pins, Format format) {
+    static String planOfFile(String title, WeightChange change, Map<String, Integer> pins, Format format) {
+        RingPlan<String> plan = change.plan();
+        MovedTraffic traffic = change.complete(MovedTraffic.ofFile(plan.change()), pins);
         RingState<String> before = plan.change().before();
         if (before.algorithm() != HashAlgorithm.RABBITMQ || before.seed() != 0 || before.bucketCount() == 0) {
-            return plan(title, plan, MovedTraffic.ofFile(plan.change()), pins, format);
+            return plan(title, plan, traffic, pins, format);
         }
-        RingChange<String> onRabbitMq = RabbitMqRingState.change(before, RingArguments.weights(weights));
+        RingChange<String> onRabbitMq = RabbitMqRingState.change(before, change.weights());
         if (format == Format.json) {
-            Map<String, Object> json = json(plan, MovedTraffic.ofFile(plan.change()), pins);
+            Map<String, Object> json = json(plan, traffic, pins);
             json.put("rabbitmq", json(onRabbitMq, null));
             return Json.pretty(json);
         }
         return plan(
-                title,
-                plan,
-                pins,
-                movement(plan.change(), " on JumpMQ")
-                        + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given")
-                        + minimum(plan.change())
-                        + MovedTraffic.ofFile(plan.change()).warnings());
+                        title,
+                        plan,
+                        pins,
+                        movement(plan.change(), " on JumpMQ")
+                                + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given")
+                                + minimum(plan.change())
+                                + traffic.warnings())
+                + ScalingReport.text(traffic.document());
     }
 
     /** Describes a plan, and the current ring on each node. */
     static String preview(
             String title,
-            RingPlan<String> plan,
+            WeightChange change,
             JsonNode nodes,
             RingHealth health,
             Map<String, Integer> pins,
             Format format) {
-        MovedTraffic traffic = health.forecast(plan.change());
+        RingPlan<String> plan = change.plan();
+        MovedTraffic traffic = change.complete(health.forecast(plan.change()), pins);
         if (format == Format.json) {
             Map<String, Object> json = json(plan, traffic, pins);
             json.put("moved_to_down", health.movedToDown(plan.change()));
@@ -449,9 +452,7 @@ public final class RingReport {
     }
 
     static String percent(double share) {
-        return share > 0 && share < 0.0005
-                ? String.format(Locale.ROOT, "%.4f%%", 100 * share)
-                : String.format(Locale.ROOT, "%.1f%%", 100 * share);
+        return RingWarnings.percent(share);
     }
 
     /** Draws a bar of up to {@link #BAR_WIDTH} characters, with a resolution of an eighth of a character. */

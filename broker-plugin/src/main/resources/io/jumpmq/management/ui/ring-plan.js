@@ -4,8 +4,9 @@ import { h, newId, patch } from "./dom.js";
 import { flowFigure } from "./flow-figure.js";
 import { count, counted, percent, someOf } from "./format.js";
 import { downWarning } from "./outage.js";
-import { badge, notice, table } from "./parts.js";
+import { badge, checkbox, notice, table } from "./parts.js";
 import { forecast, withMessages } from "./ring-forecast.js";
+import { scaledWeights, scaling } from "./ring-minimal.js";
 import { acceptsPauses, movesPausedKeys } from "./ring-pauses.js";
 
 const ROWS = 100;
@@ -27,6 +28,7 @@ export class ChangePlan {
     #tones;
     #changed;
     #reset;
+    #minimal = checkbox("Move only the keys that must move (--minimal)", { onchange: () => this.follow(this.#drafts) });
     #drafts = [];
     #preview = null;
     #previewed = [];
@@ -44,9 +46,10 @@ export class ChangePlan {
         this.#reset = reset;
         const id = newId("plan");
         this.heading = h("h2", { id, tabindex: -1 }, "Preview");
+        this.option = h("div", null, this.#minimal.element);
         this.body = h("div", { class: "preview" });
         this.announcement = h("p", { class: "unseen", role: "status" });
-        this.element = h("section", { class: "card plan", "aria-labelledby": id }, this.heading, this.body, this.announcement);
+        this.element = h("section", { class: "card plan", "aria-labelledby": id }, this.heading, this.option, this.body, this.announcement);
         this.#draw();
     }
 
@@ -72,10 +75,15 @@ export class ChangePlan {
 
     async #ask(round) {
         const weights = this.#drafts;
+        const minimal = this.#minimal.input.checked;
         let preview = null;
         let problem = null;
         try {
-            preview = await this.#view.send("POST", [...this.#path, "preview"], { body: { weights } });
+            preview = await this.#view.send("POST", [...this.#path, "preview"], { body: { weights, minimal } });
+            if (minimal && !preview.minimal) {
+                preview = null;
+                problem = "The node that answered runs a release without this option.";
+            }
         } catch (error) {
             problem = error.message;
         }
@@ -99,16 +107,17 @@ export class ChangePlan {
         const idle = this.#drafts.length === 0;
         const preview = this.#preview;
         this.element.classList.toggle("idle", idle);
+        this.option.hidden = idle;
         this.body.setAttribute("aria-busy", !this.#current);
         if (idle) {
             patch(this.body);
             return;
         }
-        const warningCount = preview?.warnings.length ?? 0;
+        const warningCount = (preview?.warnings.length ?? 0) + (preview?.minimal?.warnings.length ?? 0);
         const mayApply = preview !== null && this.#current && !this.#applying;
         patch(
             this.body,
-            h("div", { "data-key": "said" }, this.#said(), preview !== null && [forecast(preview), downWarning(preview)]),
+            h("div", { "data-key": "said" }, this.#said(), preview !== null && [forecast(preview), scaling(preview), downWarning(preview)]),
             h(
                 "div",
                 { class: "actions", "data-key": "actions" },
@@ -153,7 +162,7 @@ export class ChangePlan {
 
     async #apply(pin) {
         const preview = this.#preview;
-        const weights = this.#previewed;
+        const weights = preview.minimal ? scaledWeights(preview, pin) : this.#previewed;
         if (!(await acceptsPauses(preview))) {
             return;
         }
@@ -165,6 +174,10 @@ export class ChangePlan {
                 query: { ignore_pauses: movesPausedKeys(preview) },
             });
             notice(`Applied: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
+            if (preview.minimal) {
+                // The ring now has the scaled weights, so the typed ones would remain as a further change.
+                this.#reset();
+            }
         } catch (error) {
             notice(
                 error.status === 412

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * @param <D> how the change identifies a destination
  */
 public final class RingForecast<D> {
+    /** The field of a wait that names the queues which lose keys, and have a backlog and no consumer. */
+    static final String WITHOUT_CONSUMERS = "without_consumers";
+
     private static final int MAX_PAUSED_KEYS = 100;
 
     private final RingChange<D> change;
@@ -209,12 +212,17 @@ public final class RingForecast<D> {
                 change);
     }
 
-    /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
-    private @Nullable Map<String, @Nullable Object> longestWait() {
+    /** The documents of the queues for which an ordered ring would wait. */
+    private Stream<JsonNode> awaited() {
         return RingWarnings.losing(change).stream()
                 .filter(queue -> !retiring.contains(queue))
                 .map(destinations)
-                .filter(queue -> queue.path("destination_type").asText().equals("queue"))
+                .filter(queue -> queue.path("destination_type").asText().equals("queue"));
+    }
+
+    /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
+    private @Nullable Map<String, @Nullable Object> longestWait() {
+        return awaited()
                 .max(Comparator.<JsonNode>comparingDouble(RingForecast::secondsToSettle)
                         .thenComparingLong(queue -> queue.path("messages").asLong()))
                 .map(this::waitFor)
@@ -228,6 +236,13 @@ public final class RingForecast<D> {
         map.put("messages", queue.path("messages").numberValue());
         map.put("seconds", Double.isFinite(seconds) ? seconds : null);
         map.put("timeout", status.path("ordered_timeout").asLong());
+        map.put(
+                WITHOUT_CONSUMERS,
+                awaited()
+                        .filter(one -> one.path("consumers").asInt(-1) == 0
+                                && one.path("messages").asLong() > 0)
+                        .map(one -> one.path("destination").asText())
+                        .toList());
         return map;
     }
 

@@ -265,9 +265,15 @@ public final class RingResources {
     private Answer preview(Call call) {
         VirtualHost vhost = call.visibleVhost();
         RingState<RingMember> now = router(call, vhost).state();
-        List<Command.Weight> weights = weights(call.json());
+        Fields fields = call.json();
+        List<Command.Weight> weights = weights(fields);
         RingMemory.reservePlan(call, now, weights);
-        return preview(call, Rings.plan(vhost, call.at("exchange"), weights).change());
+        RingChange<RingMember> change =
+                Rings.plan(vhost, call.at("exchange"), weights).change();
+        return Answer.of(
+                fields.truth(MinimalChange.FIELD, false)
+                        ? MinimalPreview.of(call, change, scaled -> preview(call, scaled))
+                        : preview(call, change));
     }
 
     private Answer previewRevert(Call call) {
@@ -277,12 +283,12 @@ public final class RingResources {
         RingMemory.reserveRuns(call, earlier);
         RingMemory.reserveBuckets(call, earlier.bucketCount());
         RingState<RingMember> restored = Rings.restored(vhost, call.at("exchange"), Rings.array(earlier));
-        return preview(call, new RingChange<>(router.state(), restored));
+        return Answer.of(preview(call, new RingChange<>(router.state(), restored)));
     }
 
-    private Answer preview(Call call, RingChange<RingMember> change) {
+    private Map<String, @Nullable Object> preview(Call call, RingChange<RingMember> change) {
         RingMemory.reserveFlows(call, change);
-        return Answer.of(status.change(call, change, pauses.before(call, change)));
+        return status.change(call, change, pauses.before(call, change));
     }
 
     private static Answer export(Call call, RingState<RingMember> state, List<Command.Weight> pins) {
@@ -295,6 +301,10 @@ public final class RingResources {
         ConsistentHashRouter router = router(call, vhost);
         Fields fields = call.json();
         List<Command.Weight> weights = weights(fields);
+        if (fields.truth(MinimalChange.FIELD, false)) {
+            throw HttpError.badRequest("only a preview takes \"minimal\": request the preview, and send its"
+                    + " minimal.weights here, with its before.epoch as if_epoch");
+        }
         requireDestinations(call, vhost, router.state(), weights);
         return change(
                 call,

@@ -2,7 +2,9 @@ package io.jumpmq.management.api.rings;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.ScaledWeights;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,11 +24,12 @@ public final class RingWarnings<D> {
 
     /**
      * A change gets a warning if it moves more than this multiple of the smallest share of keys that must move to reach
-     * the new weights. An ordinary removal of a destination moves up to about twice that minimum.
+     * the new weights. Removing one of several equal destinations stays just below it.
      */
     private static final double USUAL_MULTIPLE = 2;
 
-    private static final double NEGLIGIBLE_SHARE = 0.01;
+    /** Keeps a change that moves exactly that multiple from getting a warning through a floating-point error. */
+    private static final double TOLERANCE = 1e-12;
 
     /** A sentence for people, with a kind that identifies it for programs. */
     public record Warning(String kind, String message) {}
@@ -66,17 +69,27 @@ public final class RingWarnings<D> {
 
     /** The warnings that follow from the ring's buckets alone, without a running broker. */
     public List<Warning> ofBuckets() {
-        double avoidable = change.movement().total() - minimum(change);
-        if (change.movement().total() <= USUAL_MULTIPLE * minimum(change) + NEGLIGIBLE_SHARE) {
+        return excess(minimalOption());
+    }
+
+    private List<Warning> excess(String remedy) {
+        if (change.movement().total() <= USUAL_MULTIPLE * minimum(change) + TOLERANCE) {
             return List.of();
         }
         return List.of(new Warning(
                 "excess_movement",
-                String.format(
-                        Locale.ROOT,
-                        "%.1f%% of all keys move although the new shares do not require it. Every bucket that is added or removed"
-                                + " moves keys, so change few weights, and give new rings large ones, such as 100",
-                        100 * avoidable)));
+                percent(change.movement().total() - minimum(change))
+                        + " of all keys move although the new shares do not require it. Every bucket that is added or"
+                        + " removed moves keys, so change few weights, and give new rings large ones, such as 100"
+                        + remedy));
+    }
+
+    private String minimalOption() {
+        Map<D, Integer> wanted = new LinkedHashMap<>();
+        change.weights().forEach((destination, weight) -> wanted.put(destination, weight.after()));
+        return ScaledWeights.of(change.before().weights(), wanted).fit() == ScaledWeights.Fit.FITS
+                ? ". With --minimal, 'ring set' and 'ring drain' move only the keys that must move"
+                : ". The option --minimal would avoid that, but these shares do not fit the sum of this ring's weights";
     }
 
     /** All warnings for the ring of a running broker. */
@@ -125,7 +138,7 @@ public final class RingWarnings<D> {
                 .filter(one -> !retiring.contains(one)
                         && documents.apply(one).path("pinned").asBoolean());
         add(all, "pinned", pinned, "these destinations stay pinned, so a bind will not change their new weights: ");
-        all.addAll(ofBuckets());
+        all.addAll(retiring.isEmpty() ? ofBuckets() : excess("")); // A retirement cannot scale the other weights.
         return all;
     }
 
@@ -136,12 +149,23 @@ public final class RingWarnings<D> {
     }
 
     private void add(List<Warning> all, String kind, Stream<D> destinations, String text) {
-        List<String> named = destinations.map(names).sorted().toList();
+        String named = list(destinations.map(names));
         if (!named.isEmpty()) {
-            String first = String.join(", ", named.subList(0, Math.min(named.size(), MAX_NAMES)));
-            all.add(new Warning(
-                    kind,
-                    text + first + (named.size() > MAX_NAMES ? " and " + (named.size() - MAX_NAMES) + " more" : "")));
+            all.add(new Warning(kind, text + named));
         }
+    }
+
+    /** Lists the first few of these names, in alphabetical order. */
+    static String list(Stream<String> names) {
+        List<String> all = names.sorted().toList();
+        String first = String.join(", ", all.subList(0, Math.min(all.size(), MAX_NAMES)));
+        return first + (all.size() > MAX_NAMES ? " and " + (all.size() - MAX_NAMES) + " more" : "");
+    }
+
+    /** Formats a share, with more digits if it would otherwise look like 0. */
+    public static String percent(double share) {
+        return share > 0 && share < 0.0005
+                ? String.format(Locale.ROOT, "%.4f%%", 100 * share)
+                : String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 }

@@ -1,0 +1,125 @@
+package io.jumpmq.cli.ring;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.management.api.rings.MinimalChange;
+import io.jumpmq.ring.RingPlan;
+import io.jumpmq.ring.RingState;
+import io.jumpmq.text.Shell;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The weights that a command sets, and their plan. With {@code --minimal}, they differ from those that the user named. */
+final class WeightChange {
+    private final Map<String, Integer> weights;
+    private final RingPlan<String> plan;
+    private final @Nullable MinimalChange<String> minimal;
+    private final boolean isRepeated;
+
+    private WeightChange(
+            Map<String, Integer> weights,
+            RingPlan<String> plan,
+            @Nullable MinimalChange<String> minimal,
+            boolean isRepeated) {
+        this.weights = weights;
+        this.plan = plan;
+        this.minimal = minimal;
+        this.isRepeated = isRepeated;
+    }
+
+    /**
+     * What the user has asked for.
+     *
+     * @param pins whether the resulting weights will be pinned
+     */
+    record Request(Map<String, Integer> named, boolean isMinimal, boolean pins) {
+        WeightChange ofFile(Path file, RingState<String> ring, Console console) {
+            if (!isMinimal) {
+                return unscaled(ring, console);
+            }
+            MinimalChange<String> minimal = scale(ring, "--file " + Shell.quote(file.toString()));
+            misfit(minimal).ifPresent(reason -> {
+                throw new UsageException(reason);
+            });
+            return scaled(ring, minimal, false, console);
+        }
+
+        WeightChange ofRing(LiveRing live, RingState<String> ring, Console console) {
+            if (!isMinimal) {
+                return unscaled(ring, console);
+            }
+            MinimalChange<String> minimal = scale(ring, live.arguments());
+            // The first run of this command has scaled the weights that it does not name. Scaling against those again
+            // would move more keys with each run.
+            Optional<MinimalChange<String>> made = minimal.isRelative()
+                    ? live.beforeLastChange(ring.epoch())
+                            .map(earlier -> scale(earlier, live.arguments()))
+                            .filter(earlier -> earlier.leadsTo(ring))
+                    : Optional.empty();
+            if (made.isPresent()) {
+                return scaled(ring, made.get(), true, console);
+            }
+            misfit(minimal).ifPresent(reason -> {
+                throw new RefusedException(reason);
+            });
+            return scaled(ring, minimal, false, console);
+        }
+
+        private MinimalChange<String> scale(RingState<String> ring, String arguments) {
+            return new MinimalChange<>(
+                    ring,
+                    named,
+                    new MinimalChange.Names<>(arguments, RingFile::shown, name -> !RingFile.isExchange(name)));
+        }
+
+        private static Optional<String> misfit(MinimalChange<String> minimal) {
+            return minimal.misfit(buckets -> {}).map(RingReport::printable);
+        }
+
+        private WeightChange unscaled(RingState<String> ring, Console console) {
+            return new WeightChange(named, RingArguments.plan(ring, named, console), null, false);
+        }
+
+        /** Leaves out the destinations that the change does not concern, so that it needs no permission for them. */
+        private WeightChange scaled(
+                RingState<String> ring, MinimalChange<String> minimal, boolean isRepeated, Console console) {
+            Map<String, Integer> weights = new LinkedHashMap<>(minimal.weights());
+            weights.keySet().removeIf(name -> !pins && !named.containsKey(name) && !minimal.changes(name));
+            return new WeightChange(weights, RingArguments.plan(ring, weights, console), minimal, isRepeated);
+        }
+    }
+
+    Map<String, Integer> weights() {
+        return weights;
+    }
+
+    RingPlan<String> plan() {
+        return plan;
+    }
+
+    /**
+     * Adds the description of the scaling to the change's forecast, if there is one.
+     *
+     * @param pins the ring's pins after the change
+     * @throws RefusedException if the scaled weights would stall an ordered ring
+     */
+    MovedTraffic complete(MovedTraffic forecast, Map<String, Integer> pins) {
+        if (minimal == null) {
+            return forecast;
+        }
+        JsonNode preview = forecast.document();
+        minimal.stall(preview).ifPresent(reason -> {
+            throw new RefusedException(RingReport.printable(reason));
+        });
+        Map<String, Object> document = minimal.document(preview, pins::containsKey, RingFile::plain);
+        document.put(ScalingReport.RELATIVE, minimal.isRelative());
+        document.put(ScalingReport.REPEATED, isRepeated);
+        return forecast.with(MinimalChange.FIELD, Json.MAPPER.valueToTree(document));
+    }
+}
