@@ -193,8 +193,7 @@ public final class Movement<D> {
         } else if (flowCount() <= limit) {
             return flows();
         }
-        Map<Pair<D>, Long> counts = new LinkedHashMap<>();
-        handedOver.keySet().forEach(pair -> counts.put(pair, count(pair.from, pair.to)));
+        Set<Pair<D>> pairs = new LinkedHashSet<>(handedOver.keySet());
         List<@Nullable D> givers = largestFirst(spreadFrom);
         List<@Nullable D> takers = largestFirst(spreadTo);
         for (int i = 0; i < givers.size(); i++) {
@@ -205,11 +204,11 @@ public final class Movement<D> {
             for (int j = 0; j < needed; j++) {
                 D to = takers.get(j);
                 if (!Objects.equals(from, to)) {
-                    counts.put(new Pair<>(from, to), count(from, to));
+                    pairs.add(new Pair<>(from, to));
                 }
             }
         }
-        return new ArrayList<>(sorted(counts).subList(0, limit));
+        return new ArrayList<>(sorted(flowsOf(pairs)).subList(0, limit));
     }
 
     private List<@Nullable D> largestFirst(Map<@Nullable D, Long> buckets) {
@@ -223,18 +222,23 @@ public final class Movement<D> {
      * prefer {@link #largestFlows} if the ring may be large.
      */
     public List<Flow<D>> flows() {
-        Map<Pair<D>, Long> counts = new LinkedHashMap<>(handedOver);
+        // The pairs go into no map: destinations with consecutive hash codes would collide in it by the dozen.
+        List<Flow<D>> flows = flowsOf(handedOver.keySet());
         spreadFrom.forEach((from, f) -> spreadTo.forEach((to, t) -> {
-            if (!Objects.equals(from, to)) {
-                counts.merge(new Pair<>(from, to), f * t, Long::sum);
+            if (!Objects.equals(from, to) && !handedOver.containsKey(new Pair<>(from, to))) {
+                flows.add(new Flow<>(from, to, share(f * t)));
             }
         }));
-        return sorted(counts);
+        return sorted(flows);
     }
 
-    private List<Flow<D>> sorted(Map<Pair<D>, Long> counts) {
-        List<Flow<D>> flows = new ArrayList<>(counts.size());
-        counts.forEach((pair, count) -> flows.add(new Flow<>(pair.from, pair.to, share(count))));
+    private List<Flow<D>> flowsOf(Set<Pair<D>> pairs) {
+        List<Flow<D>> flows = new ArrayList<>(pairs.size());
+        pairs.forEach(pair -> flows.add(new Flow<>(pair.from, pair.to, share(pair.from, pair.to))));
+        return flows;
+    }
+
+    private List<Flow<D>> sorted(List<Flow<D>> flows) {
         flows.sort(Comparator.comparingDouble((Flow<D> flow) -> flow.share).reversed());
         return flows;
     }

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -307,6 +309,36 @@ class MovementTest {
                 assertThat(lost).isCloseTo(share(before, destination) - share(after, destination), within(1e-12));
             }
         }
+    }
+
+    /** A destination that counts its comparisons. Its hash code is its number, as a broker's queue has its id. */
+    private record Numbered(int number, AtomicLong comparisons) {
+        @Override
+        public boolean equals(@Nullable Object other) {
+            comparisons.incrementAndGet();
+            return other instanceof Numbered that && number == that.number;
+        }
+
+        @Override
+        public int hashCode() {
+            return number;
+        }
+    }
+
+    @Test
+    void listingTheFlowsOfConsecutiveDestinationsTakesOneComparisonForEach() {
+        AtomicLong comparisons = new AtomicLong();
+        List<RingState.Run<Numbered>> once = IntStream.range(0, 200)
+                .mapToObj(i -> new RingState.Run<>(new Numbered(i, comparisons), 1))
+                .toList();
+        List<RingState.Run<Numbered>> twice =
+                Stream.concat(once.stream(), once.stream()).toList();
+        Movement<Numbered> movement =
+                Movement.between(RingState.of(HashAlgorithm.JUMP, 1, once), RingState.of(HashAlgorithm.JUMP, 2, twice));
+        comparisons.set(0);
+
+        assertThat(movement.flows()).hasSize(200 * 199);
+        assertThat(comparisons).hasValueLessThanOrEqualTo(200 * 199);
     }
 
     private static double share(RingState<String> state, String destination) {
