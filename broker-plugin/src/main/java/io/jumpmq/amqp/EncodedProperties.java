@@ -86,13 +86,33 @@ public final class EncodedProperties {
         return last.headers;
     }
 
+    /** Whether there is a header with this name, which must be ASCII, even if it is void. It decodes no header. */
+    public static boolean hasHeader(byte[] properties, String name) {
+        return typeOfHeader(properties, name) >= 0;
+    }
+
     /**
-     * One header, whose name must be ASCII; null if it is absent or void. It decodes no other header, unless a nested one
-     * precedes this one, or this one is neither a string nor a 64-bit integer.
+     * One header, whose name must be ASCII; null if it is absent or void. It decodes no other header, unless this one is
+     * neither a string nor a 64-bit integer.
      */
     public static @Nullable Object header(byte[] properties, String name) {
-        if (!has(properties, PropertiesCodec.HEADERS)) {
+        int type = typeOfHeader(properties, name);
+        if (type < 0) {
             return null;
+        }
+        return switch (properties[type]) {
+            case 'l' -> Long.valueOf(ByteBuffer.wrap(properties).getLong(type + 1));
+            case 'S' ->
+                new LongString(
+                        Arrays.copyOfRange(properties, type + 1 + Integer.BYTES, afterBlock(properties, type + 1)));
+            default -> headers(properties).get(name);
+        };
+    }
+
+    /** The index of the type octet of the first header with this name; -1 if there is none. */
+    private static int typeOfHeader(byte[] properties, String name) {
+        if (!has(properties, PropertiesCodec.HEADERS)) {
+            return -1;
         }
         byte[] wanted = name.getBytes(UTF_8);
         int table = at(properties, PropertiesCodec.HEADERS);
@@ -100,19 +120,12 @@ public final class EncodedProperties {
         int entry = table + Integer.BYTES;
         while (entry < end) {
             int type = entry + 1 + Byte.toUnsignedInt(properties[entry]);
-            int next = afterPlainValue(properties, type);
-            if (next < 0) {
-                return headers(properties).get(name);
-            } else if (Arrays.equals(properties, entry + 1, type, wanted, 0, wanted.length)) {
-                return switch (properties[type]) {
-                    case 'l' -> Long.valueOf(ByteBuffer.wrap(properties).getLong(type + 1));
-                    case 'S' -> new LongString(Arrays.copyOfRange(properties, type + 1 + Integer.BYTES, next));
-                    default -> headers(properties).get(name);
-                };
+            if (Arrays.equals(properties, entry + 1, type, wanted, 0, wanted.length)) {
+                return type;
             }
-            entry = next;
+            entry = FieldTable.afterValue(properties, type);
         }
-        return null;
+        return -1;
     }
 
     private static FieldTable decodeHeaders(byte[] properties) {
@@ -144,28 +157,12 @@ public final class EncodedProperties {
                     return false;
                 }
             }
-            int next = afterPlainValue(properties, type);
-            if (next < 0) {
+            if (properties[type] == 'F' || properties[type] == 'A' || properties[type] == 'L') {
                 return false;
             }
-            name = next + 1;
+            name = FieldTable.afterValue(properties, type) + 1;
         }
         return true;
-    }
-
-    /** Where the value ends whose type is at this index; -1 for a table, an array or the type L. */
-    private static int afterPlainValue(byte[] properties, int type) {
-        int value = type + 1;
-        return switch (properties[type]) {
-            case 'V' -> value;
-            case 't', 'b', 'B' -> value + 1;
-            case 's', 'u' -> value + Short.BYTES;
-            case 'I', 'i', 'f' -> value + Integer.BYTES;
-            case 'D' -> value + 1 + Integer.BYTES;
-            case 'l', 'd', 'T' -> value + Long.BYTES;
-            case 'S', 'x' -> afterBlock(properties, value);
-            default -> -1;
-        };
     }
 
     /** Returns a copy with a further header, whose name the others do not have. It decodes none of them. */

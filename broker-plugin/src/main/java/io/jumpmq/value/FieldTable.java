@@ -149,7 +149,7 @@ public final class FieldTable {
      */
     public FieldTable with(Map<String, ? extends @Nullable Object> changes) {
         ByteBuf out = Unpooled.buffer(bytes.length + CHANGES_ROOM);
-        forEachEntry((name, value, from, valueFrom, to) -> {
+        forEachEntry((name, from, valueFrom, to) -> {
             if (!changes.containsKey(name)) {
                 out.writeBytes(bytes, from, to - from);
             }
@@ -216,8 +216,8 @@ public final class FieldTable {
     /** The elements of the array with this name; empty if there is no such array. */
     public List<Item> items(String name) {
         List<Item> items = new ArrayList<>();
-        forEachEntry((entry, value, from, valueFrom, to) -> {
-            if (entry.equals(name) && value instanceof List<?> && items.isEmpty()) {
+        forEachEntry((entry, from, valueFrom, to) -> {
+            if (entry.equals(name) && bytes[valueFrom] == 'A' && items.isEmpty()) {
                 int start = valueFrom + 1 + Integer.BYTES;
                 ByteBuf in = Unpooled.wrappedBuffer(bytes, start, to - start);
                 while (in.isReadable()) {
@@ -232,7 +232,7 @@ public final class FieldTable {
 
     /** Receives each entry with the byte offsets of its start, of its value's type octet, and of its end. */
     private interface EntryReader {
-        void entry(String name, @Nullable Object value, int from, int valueFrom, int to);
+        void entry(String name, int from, int valueFrom, int to);
     }
 
     private void forEachEntry(EntryReader reader) {
@@ -241,9 +241,25 @@ public final class FieldTable {
             int from = in.readerIndex();
             String name = ShortString.read(in);
             int valueFrom = in.readerIndex();
-            Object value = readValue(in, MAX_DEPTH);
-            reader.entry(name, value, from, valueFrom, in.readerIndex());
+            in.readerIndex(afterValue(bytes, valueFrom));
+            reader.entry(name, from, valueFrom, in.readerIndex());
         }
+    }
+
+    /** Where the encoded value ends whose type octet is at this index. The value must be well formed, and is not decoded. */
+    public static int afterValue(byte[] encoded, int type) {
+        int value = type + 1;
+        return switch (encoded[type]) {
+            case 'V' -> value;
+            case 't', 'b', 'B' -> value + 1;
+            case 's', 'u' -> value + Short.BYTES;
+            case 'I', 'i', 'f' -> value + Integer.BYTES;
+            case 'D' -> value + 1 + Integer.BYTES;
+            case 'l', 'L', 'd', 'T' -> value + Long.BYTES;
+            case 'S', 'x', 'F', 'A' ->
+                value + Integer.BYTES + ByteBuffer.wrap(encoded).getInt(value);
+            default -> throw unknownType(encoded[type]);
+        };
     }
 
     /** All entries, in table order. */
@@ -366,8 +382,12 @@ public final class FieldTable {
                 }
                 yield list;
             }
-            default -> throw malformed("unknown field type " + (type & 0xff));
+            default -> throw unknownType(type);
         };
+    }
+
+    private static AmqpException unknownType(byte type) {
+        return malformed("unknown field type " + (type & 0xff));
     }
 
     /** Clamps a timestamp to the range of Instant; a value outside it cannot be a real time. */

@@ -71,6 +71,8 @@ class EncodedPropertiesTest {
         for (byte[] encoded : List.of(NONE, properties, number, text, twice, small)) {
             assertThat(EncodedProperties.header(encoded, "x-name"))
                     .isEqualTo(EncodedProperties.headers(encoded).get("x-name"));
+            assertThat(EncodedProperties.hasHeader(encoded, "x-name"))
+                    .isEqualTo(EncodedProperties.headers(encoded).has("x-name"));
         }
     }
 

@@ -7,6 +7,7 @@ import io.jumpmq.broker.exchange.KeylessRouter;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -339,13 +340,11 @@ public final class Routing {
      * @throws AmqpException when one of these headers is not an array
      */
     public static List<byte[]> copies(Message message) {
-        if (!message.header().mayHaveCopies()) {
+        MessageHeader encoded = message.header();
+        if (!encoded.mayHaveCopies() || !(encoded.hasHeader("CC") || encoded.hasHeader("BCC"))) {
             return List.of();
         }
-        FieldTable headers = message.header().headers();
-        if (!headers.has("CC") && !headers.has("BCC")) {
-            return List.of();
-        }
+        FieldTable headers = encoded.headers();
         List<byte[]> keys = new ArrayList<>();
         for (String header : List.of("CC", "BCC")) {
             Object value = headers.get(header);

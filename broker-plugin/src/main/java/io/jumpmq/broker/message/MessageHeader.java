@@ -88,6 +88,11 @@ public abstract class MessageHeader {
     /** The application headers; empty if there are none. */
     public abstract FieldTable headers();
 
+    /** Whether there is an application header with this name, which must be ASCII, even if it is void. */
+    public boolean hasHeader(String name) {
+        return headers().has(name);
+    }
+
     /** One application header; null if it is absent or void. */
     public @Nullable Object header(String name) {
         return headers().get(name);

@@ -70,6 +70,11 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
+        public boolean hasHeader(String name) {
+            return EncodedProperties.hasHeader(encoded(), name);
+        }
+
+        @Override
         public @Nullable Object brokerHeader(String name) {
             return EncodedProperties.header(encoded(), name);
         }

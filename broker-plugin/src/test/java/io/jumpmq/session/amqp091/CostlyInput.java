@@ -360,6 +360,23 @@ final class CostlyInput {
         return steps;
     }
 
+    private static Map<String, Object> largeHeaders() {
+        return Map.of("list", IntStream.range(0, 20_000).boxed().toList());
+    }
+
+    static long stepsOfDecodingLargeHeaders() {
+        return Steps.of(FieldTable.of(largeHeaders()).undecoded()::toMap);
+    }
+
+    /** The steps of a message with large headers to the queue {@code q}, or to {@code dying}, which dead-letters it to {@code q}. */
+    static long stepsOfLargeHeaders(String queue) {
+        CostlyInput input = new CostlyInput(0, 0);
+        BatchClient client = input.client;
+        client.queue("q", NONE).queue("dying", Map.of("x-dead-letter-exchange", "amq.fanout", "x-max-length", 0));
+        client.bind("q", "amq.fanout", "", NONE).send().publish("", queue, largeHeaders());
+        return input.send(1);
+    }
+
     /** The steps that a new virtual host takes beside this many queues. */
     static long stepsOfNewVhost(int size) {
         CostlyInput input = new CostlyInput(size, 0);

@@ -8,6 +8,7 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -40,6 +41,15 @@ class CostlyInputTest {
     void declarationsThatWaitForAllNodesCostNoMoreWhenTheyArePipelined() throws ReflectiveOperationException {
         assertThat(count("stepsOfAwaitedDeclarations", SMALL, true))
                 .isLessThan(2 * count("stepsOfAwaitedDeclarations", SMALL, false));
+    }
+
+    /** A publish decodes the headers once, to validate them. A dead letter reads the headers, and all properties. */
+    @ParameterizedTest
+    @CsvSource({"q, 1", "dying, 3"})
+    void largeHeadersAreNotDecodedAgainAndAgain(String queue, int decodings) throws ReflectiveOperationException {
+        long once = count("stepsOfDecodingLargeHeaders");
+
+        assertThat(count("stepsOfLargeHeaders", queue)).isLessThan(decodings * once + once / 2);
     }
 
     private static long count(String name, Object... arguments) throws ReflectiveOperationException {
