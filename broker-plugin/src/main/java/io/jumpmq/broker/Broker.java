@@ -247,6 +247,7 @@ public final class Broker {
         public void applied(Change change) {
             listeners.forEach(listener -> listener.applied(change));
             queues.abandoned().applied(change);
+            queues.spread().applied(change);
             heap.applied(change);
             if (change instanceof Change.MemberRemoved) {
                 queues.placement().forgetDeparted();

@@ -20,6 +20,8 @@ public final class NodeCounters {
         QUEUE_DELETED,
         /** A consumer took too long to acknowledge. */
         CONSUMER_TIMED_OUT,
+        /** A queue got another single active consumer, because its ring spreads them. */
+        CONSUMER_HAND_OVER,
         AMQP_LOGIN,
         AMQP_LOGIN_REFUSED,
         HTTP_LOGIN,

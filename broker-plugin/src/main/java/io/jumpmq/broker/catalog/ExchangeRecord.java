@@ -38,6 +38,7 @@ public final class ExchangeRecord implements Destination {
     private volatile @Nullable String alternate;
     private volatile @Nullable RingOrdering ordering;
     private volatile long retireAfterMillis;
+    private volatile boolean spreadsConsumers;
     private volatile @Nullable QueueRecord holdingQueue;
 
     /** The bindings that have this exchange as their source. Only the catalog's loop uses them. */
@@ -65,6 +66,9 @@ public final class ExchangeRecord implements Destination {
         policy = newPolicy;
         ordering = hasRing() ? RingOrdering.of(declared.arguments(), newPolicy) : null;
         retireAfterMillis = retireAfterMillis(newPolicy);
+        spreadsConsumers = hasRing()
+                && Boolean.TRUE.equals(
+                        RingSettings.setting(RingSettings.SPREAD_CONSUMERS, declared.arguments(), newPolicy));
         String argument = declared.arguments().text("alternate-exchange");
         alternate = argument == null ? newPolicy.text("alternate-exchange") : argument;
     }
@@ -244,6 +248,14 @@ public final class ExchangeRecord implements Destination {
     /** What {@link #retireAfterMillis()} would be if its virtual host had these policies. */
     long retireAfterMillisUnder(Iterable<Policy> policies) {
         return hasRing() ? retireAfterMillis(EffectivePolicy.of(policies, declared)) : 0;
+    }
+
+    /**
+     * Whether it is a ring with {@link RingSettings#SPREAD_CONSUMERS}. That takes effect once all nodes know {@link
+     * ClusterRecord#SPREAD_CONSUMERS}.
+     */
+    public boolean spreadsConsumers() {
+        return spreadsConsumers;
     }
 
     public Router router() {

@@ -22,8 +22,11 @@ public final class RingSettings {
      */
     public static final String RETIRE_AFTER = "retire-after";
 
+    /** Whether the single active consumers of the ring's queues are spread over the connections that subscribe to them. */
+    public static final String SPREAD_CONSUMERS = "spread-consumers";
+
     /** The policy keys; the arguments have the prefix {@code x-}. */
-    public static final List<String> KEYS = List.of(ORDERED, TIMEOUT, RETIRE_AFTER);
+    public static final List<String> KEYS = List.of(ORDERED, TIMEOUT, RETIRE_AFTER, SPREAD_CONSUMERS);
 
     /** The arguments that a ring may have without effect; see {@link #whyIgnored}. */
     static final List<String> ARGUMENTS = Stream.concat(KEYS.stream().map(RingSettings::argument), Stream.of(SEED))
@@ -49,10 +52,23 @@ public final class RingSettings {
     /** A {@link Boolean} or a {@link Long}, also from text; null if the value is invalid. */
     static @Nullable Object parse(String key, @Nullable Object given) {
         Object value = TextValues.parse(String.valueOf(given));
-        boolean isValid = key.equals(ORDERED)
+        boolean isValid = isSwitch(key)
                 ? value instanceof Boolean
                 : value instanceof Long millis && millis >= 0 && millis <= Integer.MAX_VALUE;
         return isValid ? value : null;
+    }
+
+    private static boolean isSwitch(String key) {
+        return key.equals(ORDERED) || key.equals(SPREAD_CONSUMERS);
+    }
+
+    /** The first catalog version whose nodes validate a key's argument. Older ones store it and ignore it. */
+    public static int versionOf(String key) {
+        return switch (key) {
+            case RETIRE_AFTER -> RetirementRules.VERSION;
+            case SPREAD_CONSUMERS -> ClusterRecord.SPREAD_CONSUMERS;
+            default -> ClusterRecord.ORDERED_RINGS;
+        };
     }
 
     /** Whether the arguments have a {@code hash-seed} other than 0, valid or not. */
@@ -76,7 +92,7 @@ public final class RingSettings {
 
     /** Describes a key's valid values. */
     public static String expected(String key) {
-        return key.equals(ORDERED) ? "expected true or false" : "expected 0 to " + Integer.MAX_VALUE + " milliseconds";
+        return isSwitch(key) ? "expected true or false" : "expected 0 to " + Integer.MAX_VALUE + " milliseconds";
     }
 
     /** Why the value of an argument or of a policy key does not take effect; null if it does. */
@@ -94,7 +110,7 @@ public final class RingSettings {
             return "the argument " + argument(key) + " overrides it";
         } else if (key.equals(TIMEOUT)) {
             return exchange.ordering() == null ? "the ring is not ordered (x-ordered)" : null;
-        } else if (key.equals(RETIRE_AFTER)) {
+        } else if (!key.equals(ORDERED)) {
             return null;
         }
         boolean hasExchanges = exchange.ordering() != null

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.FanoutExchange;
 import io.jumpmq.broker.exchange.RingMember;
@@ -107,6 +108,49 @@ public final class RingTopology {
             walk(exchanges(ring), passed, RingTopology::ofFanout).forEach(queue -> rings.putIfAbsent(queue, ring));
         }
         return rings;
+    }
+
+    /** Whether an ordered ring waits for any queue's older messages. */
+    public boolean isWaiting(ExchangeRecord ring) {
+        return awaited.containsKey(ring.name());
+    }
+
+    /**
+     * For each ring that {@linkplain ExchangeRecord#spreadsConsumers spreads its consumers}, the weights of its queues that have a
+     * single active consumer. A queue behind exchanges has the weight of the destinations that lead to it. A queue that has left the
+     * ring has none. A queue of several such rings counts for one: the first by name to which it is bound, or else the first by
+     * name. Only the catalog's loop may call this.
+     */
+    public Map<ExchangeRecord, Map<QueueRecord, Integer>> spreadQueues() {
+        Map<ExchangeRecord, Map<QueueRecord, Integer>> byRing = new LinkedHashMap<>();
+        Map<QueueRecord, ExchangeRecord> ringOf = new HashMap<>();
+        for (ExchangeRecord ring : rings()) {
+            if (ring.spreadsConsumers()) {
+                byRing.put(ring, weights(ring));
+                destinations(ring, QueueRecord.class).forEach(queue -> ringOf.putIfAbsent(queue, ring));
+            }
+        }
+        byRing.forEach((ring, weights) -> weights.keySet()
+                .removeIf(queue -> !queue.settings().singleActiveConsumer()
+                        || !ring.equals(ringOf.computeIfAbsent(queue, unused -> ring))));
+        return byRing;
+    }
+
+    private Map<QueueRecord, Integer> weights(ExchangeRecord ring) {
+        Map<QueueRecord, Integer> weights = new LinkedHashMap<>();
+        ((ConsistentHashRouter) ring.router()).state().weights().forEach((member, weight) -> {
+            if (member.destination() instanceof ExchangeRecord exchange) {
+                queuesBehind(List.of(exchange), RingTopology::boundTo)
+                        .forEach(queue -> weights.merge(queue, weight, Integer::sum));
+            } else if (member.destination() instanceof QueueRecord queue) {
+                weights.merge(queue, weight, Integer::sum);
+            }
+        });
+        return weights;
+    }
+
+    private static List<Destination> boundTo(ExchangeRecord exchange) {
+        return exchange.bindings.stream().map(BindingRecord::destination).toList();
     }
 
     /** The destinations of a ring that are exchanges. */

@@ -21,6 +21,7 @@ import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.runtime.DeathCounters.Strategy;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -241,6 +242,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     @Override
     public void discardedDuplicate() {
         context.counters().drops().count(DropReason.DUPLICATE, queue, 1);
+    }
+
+    @Override
+    public void handedOver() {
+        context.counters().events().count(NodeCounters.Event.CONSUMER_HAND_OVER);
     }
 
     @Override

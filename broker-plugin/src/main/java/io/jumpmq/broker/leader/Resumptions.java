@@ -21,6 +21,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,10 +38,13 @@ final class Resumptions {
      * A resumed consumer that is about to be added to the queue. Its new consumer number will be stored in {@code
      * numbers} at {@code index}, for the answer to its resumption.
      */
-    private record Joining(Resumption.Consumer resumed, LocalConsumer consumer, List<Long> numbers, int index) {}
+    private record Joining(
+            Resumption.Consumer resumed, LocalConsumer consumer, List<Long> numbers, int index, boolean hasClaims) {}
 
+    /** After a hand-over, one leader has served several consumers, but only the last can still hold deliveries. */
     private static final Comparator<Joining> LAST_SERVED = Comparator.<Joining>comparingLong(
                     one -> one.resumed.servedEpoch())
+            .thenComparing(Joining::hasClaims)
             .thenComparingInt(one -> one.resumed.terms().priority());
 
     private final QueueContext context;
@@ -198,11 +203,13 @@ final class Resumptions {
      */
     private List<Long> reattach(PendingResumption one, List<Joining> joining) {
         List<Long> numbers = new ArrayList<>();
+        Set<Integer> claiming =
+                one.resumption.claims().stream().map(Resumption.Claim::consumer).collect(Collectors.toSet());
         for (Resumption.Consumer resumed : one.resumption.consumers()) {
             long number = consumers.replace(resumed.replaces(), one.from, resumed);
             if (number == Resumed.REFUSED) {
                 LocalConsumer consumer = new LocalConsumer(loop, one.from, resumed.terms(), resumed.subscriber());
-                joining.add(new Joining(resumed, consumer, numbers, numbers.size()));
+                joining.add(new Joining(resumed, consumer, numbers, numbers.size(), claiming.contains(numbers.size())));
             }
             numbers.add(number);
         }

@@ -15,6 +15,7 @@ import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.delivery.DeliveryMemory;
 import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.delivery.RingShares;
 import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.PublishTicket;
@@ -382,6 +383,15 @@ public final class MessageQueue {
         consumer.setPrefetch(prefetch);
         consumers.resume(consumer);
         deliveries.deliverReady(nowMillis);
+    }
+
+    /**
+     * Lets a ring choose the single active consumer, or ends that if the place is null. It delivers nothing, so a call of {@link #tick}
+     * must follow.
+     */
+    public void spreadBy(RingShares.@Nullable Place place, long nowMillis) {
+        consumers.spreadBy(
+                place, () -> settings().consumerTimeoutMillis().orElse(0), parts.output()::handedOver, nowMillis);
     }
 
     // For resumptions. These calls deliver nothing, so that several of them take effect together. Call tick() after the

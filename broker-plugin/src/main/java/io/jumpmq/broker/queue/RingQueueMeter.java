@@ -156,7 +156,9 @@ final class RingQueueMeter {
 
     /** Whether a wait without consumers is expected depends on more than its length; see {@link PlainHangs#waitsAsExpected}. */
     private @Nullable LateMessage lateReady(long nowMillis) {
-        long expectedMillis = parts.consumers().count() > 0 ? settings.expectedWaitMillis() : 0;
+        long statedMillis = parts.consumers().count() > 0 ? settings.expectedWaitMillis() : 0;
+        // Without the hand-over, the message would be in the consumer's buffer.
+        long expectedMillis = parts.consumers().isHandingOver() ? bufferedLimitMillis() : statedMillis;
         long limitMillis = Math.max(LATE_MILLIS, expectedMillis);
         long first = ready.firstUnparkedPosition();
         if (!isLate(first, LATE_MILLIS, expectedMillis, nowMillis)) {

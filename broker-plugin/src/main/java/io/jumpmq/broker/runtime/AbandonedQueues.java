@@ -84,20 +84,8 @@ public final class AbandonedQueues {
      * loop.
      */
     public void applied(Change change) {
-        Stream<ExchangeRecord> affected;
-        if (change instanceof Change.ExchangeDeclared declared) {
-            affected = vhost(declared.vhost()).map(vhost -> vhost.requireExchange(declared.name()));
-        } else if (change instanceof Change.ExchangeRedeclared again) {
-            applied(again.declared());
-            return;
-        } else if (change instanceof Change.PolicySet set) {
-            affected = vhost(set.vhost()).flatMap(vhost -> vhost.exchangesInOrder().stream());
-        } else if (change instanceof Change.PolicyDeleted deleted) {
-            affected = vhost(deleted.vhost()).flatMap(vhost -> vhost.exchangesInOrder().stream());
-        } else {
-            return;
-        }
-        affected.filter(exchange -> exchange.retireAfterMillis() > 0)
+        ChangedSettings.exchanges(change, context.commands().catalog())
+                .filter(exchange -> exchange.retireAfterMillis() > 0)
                 .forEach(exchange -> context.commands().loop().send(loop, this::watch, exchange));
     }
 

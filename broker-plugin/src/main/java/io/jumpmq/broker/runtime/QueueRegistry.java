@@ -50,6 +50,7 @@ public final class QueueRegistry {
     private final DrainProbes probes;
     private final PauseWarnings pauses;
     private final AbandonedQueues abandoned;
+    private final SpreadRings spread;
     private final NodeRoutes routes;
 
     /** The queues that run here, by the ids under which the store keeps them. */
@@ -103,6 +104,7 @@ public final class QueueRegistry {
         // catalog's loop is used instead.
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.abandoned = new AbandonedQueues(context, loops.isEmpty() ? commands.loop() : loops.get(0));
+        this.spread = new SpreadRings(context);
         this.pauses = new PauseWarnings(context);
         this.routes = new NodeRoutes(commands);
         placement.attach(context);
@@ -149,6 +151,10 @@ public final class QueueRegistry {
 
     public AbandonedQueues abandoned() {
         return abandoned;
+    }
+
+    public SpreadRings spread() {
+        return spread;
     }
 
     public PauseWarnings pauses() {
@@ -204,6 +210,9 @@ public final class QueueRegistry {
         context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
         local.put(storeId, leader);
         activity.add(storeId);
+        if (spread.placeOf(leader.record()) != null) {
+            leader.placeChanged();
+        }
         return leader;
     }
 

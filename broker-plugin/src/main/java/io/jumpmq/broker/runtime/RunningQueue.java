@@ -57,6 +57,9 @@ public interface RunningQueue extends QueueLeader {
     /** See {@link QueueRegistry#ringWaitsChanged}. Call it on the given loop. */
     void ringWaitsChanged(Loop from);
 
+    /** Makes the queue read its {@linkplain SpreadRings#placeOf place} on a ring that spreads its consumers. */
+    void placeChanged();
+
     /** Pages out as many messages as possible, because memory is short. */
     void pageOut();
 

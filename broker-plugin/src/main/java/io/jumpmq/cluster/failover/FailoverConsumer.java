@@ -194,7 +194,14 @@ final class FailoverConsumer {
     private Subscription terms(boolean withCredit) {
         MemberOptions member = owner.queue.record().isElastic() ? terms.member().withToken(token()) : terms.member();
         return new Subscription(
-                terms.tag(), terms.noAck(), terms.exclusive(), prefetch, withCredit, terms.priority(), member);
+                terms.tag(),
+                terms.noAck(),
+                terms.exclusive(),
+                prefetch,
+                withCredit,
+                terms.priority(),
+                member,
+                terms.worker());
     }
 
     // Cancellation.

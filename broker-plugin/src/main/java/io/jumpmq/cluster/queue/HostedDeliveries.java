@@ -58,6 +58,9 @@ final class HostedDeliveries {
     /** The {@link Numbers#CONCURRENCY} of each consumer that is not registered yet, by its number at the origin. */
     private final Map<Long, Integer> concurrencies = new HashMap<>();
 
+    /** The same for their workers. */
+    private final Map<Long, Long> workers = new HashMap<>();
+
     /** The origin's attachments, by the id under which this node's store keeps each queue. */
     private final LongObjectMap<HostedAttachment> attachments = new LongObjectHashMap<>();
 
@@ -115,12 +118,15 @@ final class HostedDeliveries {
         concurrencies.put(number, concurrency);
     }
 
-    /** Adds the concurrency that the origin has sent ahead of a consumer's other terms, and forgets it. */
+    /** Keeps a consumer's worker for the subscription or resumption that follows. */
+    void expectWorker(long number, long worker) {
+        workers.put(number, worker);
+    }
+
+    /** Adds the concurrency and the worker that the origin has sent ahead of a consumer's other terms, and forgets them. */
     private Subscription completeTerms(long number, Subscription terms) {
         Integer concurrency = concurrencies.remove(number);
-        if (concurrency == null) {
-            return terms;
-        }
+        Long worker = workers.remove(number);
         return new Subscription(
                 terms.tag(),
                 terms.noAck(),
@@ -128,7 +134,8 @@ final class HostedDeliveries {
                 terms.prefetch(),
                 terms.needsCredit(),
                 terms.priority(),
-                terms.member().withConcurrency(concurrency));
+                concurrency == null ? terms.member() : terms.member().withConcurrency(concurrency),
+                worker == null ? Subscription.NO_WORKER : worker);
     }
 
     void subscribe(long id, LeaderPort queue, ByteBuf in) {

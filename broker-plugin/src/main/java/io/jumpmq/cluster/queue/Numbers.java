@@ -41,6 +41,12 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      */
     static final int CONCURRENCY = 4;
 
+    /**
+     * The id of a lane extension from the origin, which is sent like {@link #CONCURRENCY}. It contains a consumer's number and its
+     * {@code Subscription.worker} (8 bytes each). Releases up to 1.0.0 skip it.
+     */
+    static final int WORKER = 5;
+
     /** The protocol version of release 0.4.0, the oldest that can connect. */
     static final int OLDEST_PROTOCOL = 6;
 

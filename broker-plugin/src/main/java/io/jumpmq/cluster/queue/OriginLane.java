@@ -53,6 +53,7 @@ final class OriginLane implements LaneHandler {
         final Subscriber subscriber;
         final boolean noAck;
         final int concurrency;
+        final long worker;
         boolean accepted;
 
         Consumer(Subscriber subscriber, Subscription terms, boolean accepted) {
@@ -60,6 +61,7 @@ final class OriginLane implements LaneHandler {
             this.subscriber = subscriber;
             this.noAck = terms.noAck();
             this.concurrency = terms.member().concurrency();
+            this.worker = terms.worker();
         }
     }
 
@@ -403,13 +405,19 @@ final class OriginLane implements LaneHandler {
     /** Registers a consumer. Call it before writing the request that names the consumer. */
     private void add(long number, Consumer consumer) {
         consumers.put(number, consumer);
-        sendConcurrency(number, consumer);
+        sendLaterTerms(number, consumer);
     }
 
-    /** Does nothing while the lane is opening; {@link #opened} then sends the values of all consumers. */
-    private void sendConcurrency(long number, Consumer consumer) {
+    /**
+     * Sends the terms that were added in later releases. It does nothing while the lane is opening; {@link #opened} then sends those
+     * of all consumers.
+     */
+    private void sendLaterTerms(long number, Consumer consumer) {
         if (lane != null && consumer.concurrency > 0) {
             lane.extend(Numbers.CONCURRENCY, Unpooled.buffer().writeLong(number).writeShort(consumer.concurrency));
+        }
+        if (lane != null && consumer.worker != Subscription.NO_WORKER) {
+            lane.extend(Numbers.WORKER, Unpooled.buffer().writeLong(number).writeLong(consumer.worker));
         }
     }
 
@@ -455,7 +463,7 @@ final class OriginLane implements LaneHandler {
             lane = opened;
 
             opened.extend(Numbers.HELLO, Unpooled.copyInt(Numbers.PROTOCOL));
-            consumers.forEach(this::sendConcurrency);
+            consumers.forEach(this::sendLaterTerms);
             outbox.open(opened);
         } else {
             opened.close("the lane opened after its timeout");

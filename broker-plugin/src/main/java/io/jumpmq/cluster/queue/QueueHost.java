@@ -145,6 +145,7 @@ final class QueueHost implements LaneHandler {
                 // read.
             }
             case Numbers.CONCURRENCY -> deliveries.expectConsumer(content.readLong(), content.readUnsignedShort());
+            case Numbers.WORKER -> deliveries.expectWorker(content.readLong(), content.readLong());
             default -> {
                 return false;
             }

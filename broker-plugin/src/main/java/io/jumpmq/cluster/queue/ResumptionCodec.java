@@ -85,7 +85,7 @@ final class ResumptionCodec {
         return new Received(origin, sent.lane, sent.outlivesLane, sent.resendFrom, sent.consumers, sent.claims);
     }
 
-    /** Writes all terms but the concurrency, which is sent as {@link Numbers#CONCURRENCY}. */
+    /** Writes all terms but those of {@link Numbers#CONCURRENCY} and {@link Numbers#WORKER}. */
     static void write(ByteBuf out, Subscription terms) {
         Wire.writeString(out, terms.tag());
         boolean hasMember = !terms.member().equals(MemberOptions.DEFAULT);

@@ -111,6 +111,10 @@ final class NodeMetrics {
         families.counter("queues_declared", "Queues declared", events.of(NodeCounters.Event.QUEUE_DECLARED));
         families.counter("queues_created", "Queues created", events.of(NodeCounters.Event.QUEUE_CREATED));
         families.counter("queues_deleted", "Queues deleted", events.of(NodeCounters.Event.QUEUE_DELETED));
+        families.counter(
+                "consumer_handovers",
+                "Hand-overs of a ring's queue from one worker to another, by spread-consumers",
+                events.of(NodeCounters.Event.CONSUMER_HAND_OVER));
         logins(families, AMQP, NodeCounters.Event.AMQP_LOGIN, NodeCounters.Event.AMQP_LOGIN_REFUSED);
         logins(families, "http", NodeCounters.Event.HTTP_LOGIN, NodeCounters.Event.HTTP_LOGIN_REFUSED);
     }

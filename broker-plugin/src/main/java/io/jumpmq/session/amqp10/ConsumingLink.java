@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.ConsumerReceipts;
+import io.jumpmq.broker.catalog.ConsumerWorker;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
@@ -170,7 +171,8 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
                 0,
                 true,
                 ConsumerProperties.priority(link),
-                ConsumerProperties.member(link, record));
+                ConsumerProperties.member(link, record),
+                ConsumerWorker.of(session.connection().context().id(), record));
         this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
         this.handlers = new Handlers(Math.max(1, terms.member().concurrency()));
         // A link reviews its deliveries at every tick, so it ignores the times that the timeouts propose.

@@ -3,12 +3,15 @@ package io.jumpmq.broker.catalog.decision;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.value.AmqpException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +62,30 @@ public enum OlderRouters {
 
     /** Whether these routers can apply a change. */
     public boolean reads(Change change) {
-        return !omits(change) && unsupported(change) == null;
+        return !omits(change) && unsupported(change) == null && !setsSpreadKey(change);
+    }
+
+    /** Those of the changes that these routers can apply, with each policy in a form that they can read. */
+    public List<Change> readable(List<Change> changes) {
+        return changes.stream()
+                .map(change -> setsSpreadKey(change) ? withoutSpreadKey((Change.PolicySet) change) : change)
+                .filter(this::reads)
+                .toList();
+    }
+
+    private static boolean setsSpreadKey(Change change) {
+        return change instanceof Change.PolicySet set && RingUpgrade.hasSpreadKey(set.policy());
+    }
+
+    /**
+     * Only leaders need that key. The policy itself must stay, because it displaces others, and it needs a key. So it gets one with the
+     * default value.
+     */
+    private static Change withoutSpreadKey(Change.PolicySet set) {
+        Map<String, Object> keys = new TreeMap<>(set.policy().declared());
+        keys.remove(RingSettings.SPREAD_CONSUMERS);
+        keys.putIfAbsent(RingSettings.RETIRE_AFTER, 0L);
+        return new Change.PolicySet(set.vhost(), set.policy().with(keys));
     }
 
     /** Names the first feature in these changes that these routers cannot read. */

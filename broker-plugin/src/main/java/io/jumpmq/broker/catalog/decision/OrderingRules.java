@@ -65,9 +65,8 @@ final class OrderingRules {
         }
         for (String key : RingSettings.KEYS) {
             String name = RingSettings.argument(key);
-            // An older node ignores x-retire-after, and all nodes must reach the same result.
-            if (!arguments.has(name)
-                    || (key.equals(RingSettings.RETIRE_AFTER) && !cluster.allKnow(RetirementRules.VERSION))) {
+            // An older node ignores the argument, and all nodes must reach the same result.
+            if (!arguments.has(name) || !cluster.allKnow(RingSettings.versionOf(key))) {
                 continue;
             }
             Object value = RingSettings.read(key, arguments);

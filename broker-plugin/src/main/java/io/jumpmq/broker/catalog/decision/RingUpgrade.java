@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DelayedExchange;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Inequivalence;
+import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -16,18 +17,22 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Keeps pins, authors and seeds compatible with earlier releases. An older node cannot read an operator's weight. It stores the
+ * Keeps pins, authors, seeds and {@code spread-consumers} compatible with earlier releases. An older node cannot read an operator's weight. It stores the
  * argument {@code hash-seed} and ignores it, so all nodes must do the same while it is in the cluster.
  */
 public final class RingUpgrade {
     private RingUpgrade() {}
 
-    /** Refuses a pin, an author, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
+    /** Refuses a pin, an author, a policy that spreads consumers, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
     public static void requireProposable(Command command, Catalog catalog) {
         if (command instanceof Command.OfPins && !catalog.cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
             throw ClusterRecord.unsupported("pinning a weight");
         } else if (command instanceof Command.RecordWeight && !catalog.cluster().allKnow(AuthoredWeightRules.VERSION)) {
             throw ClusterRecord.unsupported("recording the author of a weight");
+        } else if (command instanceof Command.SetPolicy set
+                && hasSpreadKey(set.policy())
+                && !catalog.cluster().allKnow(ClusterRecord.SPREAD_CONSUMERS)) {
+            throw ClusterRecord.unsupported("the policy key " + RingSettings.SPREAD_CONSUMERS);
         } else if (command instanceof Command.DeclareExchange declare
                 && declare.ignoresSeed()
                 && !catalog.cluster().allKnow(ClusterRecord.IGNORED_SEEDS)) {
@@ -58,8 +63,16 @@ public final class RingUpgrade {
             } else if (command.catalogVersion() < AuthoredWeightRules.VERSION
                     && !vhost.authoredWeights().isEmpty()) {
                 throw AdmissionRefusal.unsupported(command, "records of who has set the rings' weights");
+            } else if (command.catalogVersion() < ClusterRecord.SPREAD_CONSUMERS
+                    && vhost.policies().stream().anyMatch(RingUpgrade::hasSpreadKey)) {
+                throw AdmissionRefusal.unsupported(command, "policies with the key " + RingSettings.SPREAD_CONSUMERS);
             }
         }
+    }
+
+    /** An older node or router cannot read such a policy, whatever the key's value. */
+    static boolean hasSpreadKey(Policy policy) {
+        return policy.definition().containsKey(RingSettings.SPREAD_CONSUMERS);
     }
 
     /** Whether the {@code hash-seed} of a new exchange takes effect. Only then is it validated. */

@@ -38,6 +38,9 @@ public interface QueueOutput extends ForwardOutput {
     /** The deduplication window has discarded a message. */
     default void discardedDuplicate() {}
 
+    /** The queue has passed from one single active consumer to another, because its ring spreads them. */
+    default void handedOver() {}
+
     /**
      * Reserves memory for loading paged-out messages. If that is refused, {@code MessageQueue.tick} is called once
      * memory has been released.

@@ -38,6 +38,7 @@ public final class QueueConsumer {
     private final boolean exclusive;
     private final int priority;
     private final MemberOptions options;
+    private final long worker;
 
     /** The bytes of its deliveries that the connection has not yet written, as last counted. */
     private int unwrittenBytes;
@@ -98,6 +99,7 @@ public final class QueueConsumer {
         this.needsCredit = terms.needsCredit();
         this.priority = terms.priority();
         this.options = terms.member();
+        this.worker = terms.worker();
     }
 
     /** Creates a consumer from the fields of a {@link Subscription}, without the options for elastic queues. */
@@ -139,6 +141,11 @@ public final class QueueConsumer {
 
     public int priority() {
         return priority;
+    }
+
+    /** See {@link Subscription#worker}. */
+    public long worker() {
+        return worker;
     }
 
     public MemberOptions options() {
@@ -314,10 +321,15 @@ public final class QueueConsumer {
      */
     public int recountUnwritten() {
         int before = unwrittenBytes;
-        int inFlight = QueuePort.WINDOW_BYTES - windowBytes;
         boolean isSuspended = windowBytes < SHUT_WINDOW / 4 * 3;
-        unwrittenBytes = unacknowledged == 0 || inFlight < REPORT_BYTES || isSuspended ? 0 : inFlight;
+        unwrittenBytes = unacknowledged == 0 || isSuspended ? 0 : bytesKnownUnwritten();
         return unwrittenBytes - before;
+    }
+
+    /** The bytes of its deliveries that the connection has not yet written; 0 if they are too few for it to report. */
+    public int bytesKnownUnwritten() {
+        int inFlight = QueuePort.WINDOW_BYTES - windowBytes;
+        return inFlight < REPORT_BYTES ? 0 : inFlight;
     }
 
     /**

@@ -1,7 +1,9 @@
 package io.jumpmq.broker.queue.consumer;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -47,6 +49,15 @@ public final class RoundRobin {
             setAside(ready.first());
         }
         return ready.isEmpty() ? null : ready.first().first;
+    }
+
+    /** The {@link #first} consumer and the others of its priority, in the order of the rotation. */
+    public List<QueueConsumer> ofHighestPriority() {
+        List<QueueConsumer> consumers = new ArrayList<>();
+        for (QueueConsumer consumer = first(); consumer != null; consumer = consumer.next) {
+            consumers.add(consumer);
+        }
+        return consumers;
     }
 
     private void setAside(Rank rank) {

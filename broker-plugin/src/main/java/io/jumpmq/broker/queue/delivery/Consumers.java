@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's consumers: which may join, and which of them wait. Its {@link Dispatcher} chooses among them. */
@@ -123,8 +124,26 @@ public final class Consumers implements OutageGate {
     }
 
     /** See {@link Dispatcher#prepareDeliveries}. */
-    void prepareDeliveries() {
-        dispatcher.prepareDeliveries();
+    void prepareDeliveries(long nowMillis) {
+        dispatcher.prepareDeliveries(nowMillis);
+    }
+
+    /**
+     * Lets a ring choose the single active consumer, or ends that if the place is null. It takes effect when the queue next delivers.
+     *
+     * @param consumerTimeoutMillis gives 0 if the queue sets none
+     * @param onHandOver runs each time that the queue passes from one consumer to another for the ring's balance
+     */
+    public void spreadBy(
+            RingShares.@Nullable Place place, LongSupplier consumerTimeoutMillis, Runnable onHandOver, long nowMillis) {
+        if (dispatcher instanceof SingleActiveDispatcher single) {
+            single.spreadBy(place, consumerTimeoutMillis, onHandOver, nowMillis);
+        }
+    }
+
+    /** Whether the active consumer has room for messages, but gets none because it is to hand the queue over. */
+    public boolean isHandingOver() {
+        return dispatcher instanceof SingleActiveDispatcher single && single.isHandingOver();
     }
 
     /** The consumer that is to get this message; null if none can take it now. */
@@ -168,8 +187,13 @@ public final class Consumers implements OutageGate {
         awaited.removeIf(left -> left.untilMillis <= nowMillis);
     }
 
-    /** The next time at which {@link #tick} has work, or {@link Long#MAX_VALUE}. */
-    public long awaitedUntilMillis() {
+    /** The next time at which {@link #tick} or the dispatcher has work, or {@link Long#MAX_VALUE}. */
+    public long nextDeadline() {
+        long next = dispatcher instanceof SingleActiveDispatcher single ? single.nextDeadline() : QueueEntry.NEVER;
+        return Math.min(next, awaitedUntilMillis());
+    }
+
+    private long awaitedUntilMillis() {
         return isAwaiting()
                 ? awaited.stream().mapToLong(Awaited::untilMillis).min().getAsLong()
                 : QueueEntry.NEVER;

@@ -73,7 +73,7 @@ public final class Deliveries implements Claimable {
         if (requeues > 0) {
             return;
         }
-        consumers.prepareDeliveries();
+        consumers.prepareDeliveries(nowMillis);
         relays.deliver(this, nowMillis);
         feed.deliver(this, nowMillis);
         retries.reportMemory();

@@ -16,7 +16,7 @@ public interface Dispatcher {
      * Called before the queue delivers its ready messages. Only now is it certain which deliveries each consumer holds,
      * because the consumers that resume at a new leader are added first, and claim their deliveries afterwards.
      */
-    default void prepareDeliveries() {}
+    default void prepareDeliveries(long nowMillis) {}
 
     /** The consumer that should get this message; null if none can take it now. */
     @Nullable QueueConsumer next(QueueEntry entry);

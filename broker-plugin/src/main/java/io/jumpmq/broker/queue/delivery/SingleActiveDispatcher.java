@@ -4,9 +4,13 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Serves one consumer, until it leaves or, in a quorum queue, one of higher priority takes over. */
+/**
+ * Serves one consumer, until it leaves or another takes over: in a quorum queue, one of higher priority, and on a ring with {@code
+ * x-spread-consumers}, the one that {@link Spreading} chooses.
+ */
 public final class SingleActiveDispatcher implements Dispatcher {
     private final boolean allowsTakeover;
 
@@ -20,6 +24,13 @@ public final class SingleActiveDispatcher implements Dispatcher {
      * So two consumers never work at once, and order is preserved.
      */
     private @Nullable QueueConsumer challenger;
+
+    /** Null unless the queue's ring spreads its consumers. */
+    private @Nullable Spreading spreading;
+
+    // What has happened since deliveries were last prepared.
+    private boolean haveConsumersChanged;
+    private boolean isActiveNew;
 
     public SingleActiveDispatcher(boolean allowsTakeover) {
         this.allowsTakeover = allowsTakeover;
@@ -46,6 +57,8 @@ public final class SingleActiveDispatcher implements Dispatcher {
     private void choose() {
         QueueConsumer best = all.first();
         QueueConsumer current = active == null ? best : active;
+        haveConsumersChanged = true;
+        isActiveNew |= active == null;
         active = current;
         challenger =
                 allowsTakeover && best != null && current != null && best.priority() > current.priority() ? best : null;
@@ -53,7 +66,8 @@ public final class SingleActiveDispatcher implements Dispatcher {
 
     @Override
     public @Nullable QueueConsumer next(QueueEntry entry) {
-        return challenger == null && active != null && active.takesTurn() ? active : null;
+        boolean isPaused = challenger != null || (spreading != null && spreading.holdsBackMessage());
+        return !isPaused && active != null && active.takesTurn() ? active : null;
     }
 
     @Override
@@ -67,11 +81,52 @@ public final class SingleActiveDispatcher implements Dispatcher {
     }
 
     @Override
-    public void prepareDeliveries() {
+    public void prepareDeliveries(long nowMillis) {
         if (challenger != null && active != null && active.unacknowledged() == 0) {
             active = challenger;
             challenger = null;
+            isActiveNew = true;
         }
+        if (spreading != null) {
+            spread(spreading, nowMillis);
+        }
+        haveConsumersChanged = false;
+        isActiveNew = false;
+    }
+
+    private void spread(Spreading rule, long nowMillis) {
+        if (haveConsumersChanged) {
+            rule.setCandidates(all.ofHighestPriority(), nowMillis);
+        }
+        if (isActiveNew) {
+            rule.restart(nowMillis);
+            // A consumer that has resumed with deliveries of an earlier leader stays active.
+            active = active != null && active.unacknowledged() == 0 ? rule.chooseAtOnce(nowMillis) : active;
+        }
+        if (active != null && challenger == null) {
+            active = rule.advance(active, nowMillis);
+        }
+    }
+
+    /** See {@link Consumers#spreadBy}. */
+    void spreadBy(
+            RingShares.@Nullable Place place, LongSupplier consumerTimeoutMillis, Runnable onHandOver, long nowMillis) {
+        if (place != null && spreading != null) {
+            spreading.moveTo(place, nowMillis);
+        } else {
+            spreading = place == null ? null : new Spreading(place, consumerTimeoutMillis, onHandOver);
+            haveConsumersChanged = true;
+        }
+    }
+
+    /** See {@link Consumers#isHandingOver}. */
+    boolean isHandingOver() {
+        return spreading != null && spreading.delaysMessages();
+    }
+
+    /** The next time at which {@link #prepareDeliveries} has work. */
+    long nextDeadline() {
+        return spreading == null || challenger != null ? QueueEntry.NEVER : spreading.nextDeadline();
     }
 
     @Override

@@ -13,6 +13,8 @@ import io.jumpmq.value.ReplyCode;
  * @param needsCredit whether each delivery needs {@linkplain QueuePort#credit credit}, of which there is none at first
  * @param priority consumers of the highest priority get all messages while they have capacity; usually 0
  * @param member the consumer's options as a member of an elastic queue; other queues ignore them
+ * @param worker identifies the consumer's connection on all nodes, if the queue has a single active consumer; otherwise {@link
+ *     #NO_WORKER}
  */
 public record Subscription(
         String tag,
@@ -21,7 +23,11 @@ public record Subscription(
         int prefetch,
         boolean needsCredit,
         int priority,
-        MemberOptions member) {
+        MemberOptions member,
+        long worker) {
+    /** Also the worker of a shovel, and of a consumer on a node or router of release 1.0.0 or earlier. They count as one worker. */
+    public static final long NO_WORKER = 0;
+
     /**
      * A shovel's consumer tag begins with this. A queue admits one consumer with such a tag at a time, so a shovel's new
      * worker gets nothing until the queue has taken back the older messages that the previous worker held.
@@ -38,6 +44,18 @@ public record Subscription(
                     ReplyCode.ACCESS_REFUSED,
                     "names that begin with '" + ONE_TIME_SHOVEL_TAG_PREFIX + "' are reserved for the broker's shovels");
         }
+    }
+
+    /** A subscription without a worker. */
+    public Subscription(
+            String tag,
+            boolean noAck,
+            boolean exclusive,
+            int prefetch,
+            boolean needsCredit,
+            int priority,
+            MemberOptions member) {
+        this(tag, noAck, exclusive, prefetch, needsCredit, priority, member, NO_WORKER);
     }
 
     /** A subscription without the options for elastic queues. */

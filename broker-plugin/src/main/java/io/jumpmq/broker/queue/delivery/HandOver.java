@@ -1,0 +1,167 @@
+package io.jumpmq.broker.queue.delivery;
+
+import static io.jumpmq.broker.queue.log.QueueEntry.NEVER;
+
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+
+/**
+ * Takes a queue from its active consumer for the sake of balance. It pauses deliveries until that consumer has settled all. If the
+ * consumer stalls, the pause ends, and another follows after a back-off.
+ *
+ * <p>A pause costs nothing while no message waits, or while the consumer has no room for one. Otherwise the consumer has stalled if
+ *
+ * <ul>
+ * <li>it settles nothing within the <i>stall timeout</i>. That doubles with each failed pause, and is at least twice the longest
+ *     interval between the consumer's settlements in this pause, so long jobs are no stall; or
+ * <li>it takes much longer for all its deliveries than its rate before the pause predicts, as when it holds many for a countdown.
+ * </ul>
+ *
+ * <p>The back-off is ten times the time that may have been lost, so a consumer that never settles all keeps nine tenths of its rate.
+ */
+final class HandOver {
+    static final long FIRST_STALL_MILLIS = 1_000;
+    static final long LAST_STALL_MILLIS = 8_000;
+    static final long MAX_BACK_OFF_MILLIS = 600_000;
+
+    /** The time that deliveries with automatic acknowledgement get to reach their client, also through another node. */
+    static final long IN_FLIGHT_MILLIS = 50;
+
+    private static final int BACK_OFF_FACTOR = 10;
+
+    private final QueueConsumer consumer;
+    private long stallMillis = FIRST_STALL_MILLIS;
+    private long backOffMillis;
+    private long retryAtMillis = Long.MIN_VALUE;
+
+    /** When the present pause, or the present time without one, began. */
+    private long sinceMillis;
+
+    /** How many deliveries the consumer had settled at the end of the last pause. */
+    private int settledBefore;
+
+    private boolean isPausing;
+
+    // The present pause.
+    private int outstanding;
+    private long predictedMillis;
+    private long longestIntervalMillis;
+    private boolean isMessageWaiting;
+    private long waitingSinceMillis;
+    private long stillSinceMillis;
+
+    HandOver(QueueConsumer consumer, long nowMillis) {
+        this.consumer = consumer;
+        resume(nowMillis);
+    }
+
+    /**
+     * Begins, continues or ends a pause, and returns whether another consumer may take over now.
+     *
+     * @param maxStallMillis a limit on the stall timeout
+     */
+    boolean advance(long maxStallMillis, long nowMillis) {
+        if (!isPausing && nowMillis >= retryAtMillis) {
+            pause(nowMillis);
+        }
+        if (outstandingNow() == 0 && (!consumer.noAck() || (isPausing && nowMillis >= inFlightUntilMillis()))) {
+            return true;
+        } else if (isPausing) {
+            noteProgress(nowMillis);
+            if (nowMillis >= timeoutAtMillis(maxStallMillis)) {
+                backOff(maxStallMillis, nowMillis);
+            }
+        }
+        return false;
+    }
+
+    private void pause(long nowMillis) {
+        int settled = settledNow() - settledBefore;
+        outstanding = outstandingNow();
+        predictedMillis = settled > 0 && !consumer.noAck() ? (nowMillis - sinceMillis) * outstanding / settled : NEVER;
+        isPausing = true;
+        sinceMillis = nowMillis;
+        longestIntervalMillis = 0;
+        isMessageWaiting = false;
+        waitingSinceMillis = NEVER;
+    }
+
+    private void noteProgress(long nowMillis) {
+        if (isMessageWaiting && waitingSinceMillis == NEVER) {
+            waitingSinceMillis = nowMillis;
+            stillSinceMillis = nowMillis;
+        }
+        if (outstandingNow() < outstanding && isMessageWaiting) {
+            longestIntervalMillis = Math.max(longestIntervalMillis, nowMillis - stillSinceMillis);
+            stillSinceMillis = nowMillis;
+        }
+        outstanding = outstandingNow();
+    }
+
+    private long timeoutAtMillis(long maxStallMillis) {
+        if (waitingSinceMillis == NEVER || !consumer.hasRoom()) {
+            return NEVER;
+        }
+        long overdueMillis = predictedMillis == NEVER ? NEVER : waitingSinceMillis + 2 * predictedMillis + stallMillis;
+        return Math.min(stalledAtMillis(maxStallMillis), overdueMillis);
+    }
+
+    private long stalledAtMillis(long maxStallMillis) {
+        return stillSinceMillis + Math.min(maxStallMillis, Math.max(stallMillis, 2 * longestIntervalMillis));
+    }
+
+    private void backOff(long maxStallMillis, long nowMillis) {
+        long lostMillis =
+                nowMillis - (nowMillis >= stalledAtMillis(maxStallMillis) ? stillSinceMillis : waitingSinceMillis);
+        backOffMillis = Math.min(MAX_BACK_OFF_MILLIS, Math.max(BACK_OFF_FACTOR * lostMillis, 2 * backOffMillis));
+        retryAtMillis = nowMillis + backOffMillis;
+        stallMillis = Math.min(LAST_STALL_MILLIS, 2 * stallMillis);
+        resume(nowMillis);
+    }
+
+    /** Ends the pause, if there is one, without a back-off. */
+    void cancel(long nowMillis) {
+        if (isPausing) {
+            resume(nowMillis);
+        }
+    }
+
+    private void resume(long nowMillis) {
+        isPausing = false;
+        sinceMillis = nowMillis;
+        settledBefore = settledNow();
+    }
+
+    /** Whether a message that is ready must wait. */
+    boolean holdsBackMessage() {
+        isMessageWaiting = true;
+        return isPausing;
+    }
+
+    /** Whether only the pause keeps messages from the consumer. */
+    boolean delaysMessages() {
+        return isPausing && consumer.hasRoom();
+    }
+
+    /** The next time at which {@link #advance} has work. */
+    long nextDeadline(long maxStallMillis) {
+        if (!isPausing) {
+            return Math.max(sinceMillis, retryAtMillis);
+        } else if (isMessageWaiting && waitingSinceMillis == NEVER) {
+            return sinceMillis; // The time of that message's arrival must be noted.
+        }
+        return Math.min(timeoutAtMillis(maxStallMillis), outstanding == 0 ? inFlightUntilMillis() : NEVER);
+    }
+
+    private long inFlightUntilMillis() {
+        return sinceMillis + IN_FLIGHT_MILLIS;
+    }
+
+    /** An automatic acknowledgement settles a delivery before its client has it, so the unwritten bytes count instead. */
+    private int outstandingNow() {
+        return consumer.noAck() ? consumer.bytesKnownUnwritten() : consumer.unacknowledged();
+    }
+
+    private int settledNow() {
+        return consumer.delivered() - consumer.unacknowledged();
+    }
+}

@@ -1,0 +1,112 @@
+package io.jumpmq.broker.runtime;
+
+import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingOrdering;
+import io.jumpmq.broker.catalog.RingTopology;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.queue.delivery.RingShares;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the queues of the rings that have {@code x-spread-consumers} their {@linkplain RingShares.Place places}. It reads those rings
+ * shortly after the catalog has changed, so a series of binds costs one reading. It does nothing while no ring has the setting. It
+ * runs on the catalog's loop.
+ */
+public final class SpreadRings {
+    private static final long READ_DELAY_MILLIS = 250;
+
+    private final QueueContext context;
+
+    /** The virtual hosts that may have such a ring. */
+    private final Set<String> vhosts = new LinkedHashSet<>();
+
+    private Map<ExchangeRecord, RingShares> shares = Map.of();
+    private volatile Map<QueueRecord, RingShares.Place> places = Map.of();
+    private boolean isReadScheduled;
+
+    SpreadRings(QueueContext context) {
+        this.context = context;
+    }
+
+    public void applied(Change change) {
+        ChangedSettings.exchanges(change, context.commands().catalog())
+                .filter(ExchangeRecord::spreadsConsumers)
+                .forEach(ring -> vhosts.add(ring.vhost()));
+        if (!vhosts.isEmpty() && !isReadScheduled) {
+            isReadScheduled = true;
+            context.commands().loop().schedule(this::read, READ_DELAY_MILLIS);
+        }
+    }
+
+    /** Null unless a ring spreads the queue's consumers. Any thread may call it. */
+    public RingShares.@Nullable Place placeOf(QueueRecord queue) {
+        return places.get(queue);
+    }
+
+    private void read() {
+        isReadScheduled = false;
+        Catalog catalog = context.commands().catalog();
+        Map<ExchangeRecord, RingShares> nextShares = new HashMap<>();
+        Map<QueueRecord, RingShares.Place> next = new LinkedHashMap<>();
+        for (String name : List.copyOf(vhosts)) {
+            VirtualHost vhost = catalog.vhost(name);
+            if (vhost == null || vhost.exchanges().stream().noneMatch(ExchangeRecord::spreadsConsumers)) {
+                vhosts.remove(name);
+            } else if (catalog.cluster().allKnow(ClusterRecord.SPREAD_CONSUMERS)) {
+                RingTopology topology = new RingTopology(vhost);
+                topology.spreadQueues().forEach((ring, weights) -> {
+                    nextShares.put(ring, sharesOf(ring, weights));
+                    place(weights.keySet(), nextShares.get(ring), waitTimeoutMillis(topology, ring), next);
+                });
+            }
+        }
+        shares = nextShares;
+        publish(next);
+    }
+
+    /** An unchanged ring keeps its object, so that its queues notice nothing. */
+    private RingShares sharesOf(ExchangeRecord ring, Map<QueueRecord, Integer> weights) {
+        Map<String, Integer> byName = new LinkedHashMap<>();
+        weights.forEach((queue, weight) -> byName.put(queue.name(), weight));
+        RingShares next = new RingShares(byName);
+        RingShares last = shares.get(ring);
+        return last != null && last.isLike(next) ? last : next;
+    }
+
+    private static long waitTimeoutMillis(RingTopology topology, ExchangeRecord ring) {
+        RingOrdering ordering = ring.ordering();
+        return ordering != null && topology.isWaiting(ring) ? ordering.timeoutMillis() : 0;
+    }
+
+    private static void place(
+            Set<QueueRecord> queues, RingShares ring, long waitTimeoutMillis, Map<QueueRecord, RingShares.Place> into) {
+        int index = 0;
+        for (QueueRecord queue : queues) {
+            into.put(queue, new RingShares.Place(ring, index++, waitTimeoutMillis));
+        }
+    }
+
+    private void publish(Map<QueueRecord, RingShares.Place> next) {
+        Map<QueueRecord, RingShares.Place> last = places;
+        places = next;
+        Set<QueueRecord> all = new LinkedHashSet<>(last.keySet());
+        all.addAll(next.keySet());
+        for (QueueRecord queue : all) {
+            RunningQueue leader = context.queues().running(queue);
+            if (leader != null && !Objects.equals(last.get(queue), next.get(queue))) {
+                leader.placeChanged();
+            }
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.jumpmq.cluster;
+
+import static io.jumpmq.cluster.RingClient.RING;
+import static io.jumpmq.simulation.SimulatedNode.VHOST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.metrics.NodeCounters;
+import io.jumpmq.simulation.SimulatedClient;
+import io.jumpmq.simulation.SimulatedNode;
+import io.jumpmq.value.FieldTable;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Workers on all three nodes subscribe to all queues of a ring, whose leaders are on all three nodes too. */
+class SpreadClusterTest extends ReplicationScenario {
+    private static final List<String> QUEUES =
+            IntStream.range(0, 6).mapToObj(i -> "q" + i).toList();
+
+    private final List<Worker> workers = new ArrayList<>();
+    private final List<Worker> lastServed = new ArrayList<>(Collections.nCopies(QUEUES.size(), null));
+    private final Map<Integer, Integer> lastDone = new HashMap<>();
+    private RingClient publisher;
+    private int published;
+    private int clients;
+
+    private record Held(long tag, int queue, int number) {}
+
+    /** It checks that no other worker holds a delivery of the same queue, and that it gets each message once and in order. */
+    private final class Worker implements SimulatedClient.Listener {
+        private final SimulatedClient peer;
+        private final Deque<Held> held = new ArrayDeque<>();
+        private boolean isWorking = true;
+
+        Worker(int node, boolean isPrefetchShared) {
+            SimulatedNode broker = node(node).broker();
+            peer = new SimulatedClient(broker, ++clients, broker.loops().get(0), this, FieldTable.EMPTY);
+            peer.send(1, new Method.ChannelOpen());
+            peer.send(1, new Method.BasicQos(0, 3, isPrefetchShared));
+            QUEUES.forEach(queue ->
+                    peer.send(1, new Method.BasicConsume(queue, queue, false, false, false, false, FieldTable.EMPTY)));
+            workers.add(this);
+        }
+
+        @Override
+        public void received(int channel, Method method, SimulatedClient.Content content) {
+            if (method instanceof Method.BasicDeliver delivery) {
+                int queue = QUEUES.indexOf(delivery.consumerTag());
+                assertThat(workers).noneMatch(other -> other != this && other.holds(queue));
+                assertThat(delivery.redelivered()).isFalse();
+                held.add(new Held(delivery.deliveryTag(), queue, Integer.parseInt(content.body())));
+                lastServed.set(queue, this);
+            }
+        }
+
+        boolean holds(int queue) {
+            return held.stream().anyMatch(delivery -> delivery.queue == queue);
+        }
+
+        void work() {
+            peer.listen();
+            for (int i = 0; i < 2 && isWorking && !held.isEmpty(); i++) {
+                Held done = held.remove();
+                assertThat(done.number).isGreaterThan(lastDone.getOrDefault(done.queue, -1));
+                lastDone.put(done.queue, done.number);
+                peer.send(1, new Method.BasicAck(done.tag, false));
+            }
+        }
+    }
+
+    private ClusteredNode node(int index) {
+        return cluster.nodes().get(index);
+    }
+
+    private void start(String type) throws IOException {
+        cluster.start(3, node -> {});
+        cluster.command(node(0), RingCatalogCommands.declareRing(node(0).broker(), 30_000));
+        Map<String, Object> arguments = Map.of("x-queue-type", type, "x-single-active-consumer", true);
+        for (int i = 0; i < QUEUES.size(); i++) {
+            ClusteredNode home = node(i % 3);
+            cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), QUEUES.get(i), arguments));
+            cluster.command(home, RingCatalogCommands.bind(home.broker(), QUEUES.get(i)));
+        }
+        publisher = new RingClient(node(0).broker(), ++clients);
+    }
+
+    private void spread(boolean on) {
+        Policy policy = Policy.of("p", RING, Policy.Target.EXCHANGES, 0, Map.of("spread-consumers", on), false);
+        cluster.command(node(0), new Command.SetPolicy(VHOST, policy));
+    }
+
+    private void run(int seconds) {
+        for (int turn = 0; turn < seconds * 10; turn++) {
+            publisher.publish("", QUEUES.get(published % QUEUES.size()), Integer.toString(published++), 0);
+            cluster.run(100);
+            publisher.listen();
+            workers.forEach(Worker::work);
+        }
+    }
+
+    private List<Integer> shares() {
+        return workers.stream()
+                .map(worker -> Collections.frequency(lastServed, worker))
+                .toList();
+    }
+
+    private long handOvers(int... nodes) {
+        return IntStream.of(nodes)
+                .mapToLong(i -> node(i).broker().broker().counters().events().of(NodeCounters.Event.CONSUMER_HAND_OVER))
+                .sum();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "quorum"})
+    void aPolicySpreadsTheQueuesWhileItIsOn(String type) throws IOException {
+        start(type);
+        boolean isPrefetchShared = type.equals("classic"); // A quorum queue refuses that.
+        new Worker(0, isPrefetchShared);
+        run(1);
+        new Worker(1, isPrefetchShared);
+        new Worker(2, isPrefetchShared);
+        run(5);
+        assertThat(shares()).containsExactly(6, 0, 0);
+
+        spread(true);
+        run(6);
+        assertThat(shares()).containsExactly(2, 2, 2);
+        assertThat(handOvers(0, 1, 2)).isEqualTo(4);
+
+        spread(false);
+        new Worker(1, isPrefetchShared);
+        run(6);
+        assertThat(shares()).containsExactly(2, 2, 2, 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nothingMovesAfterAFailover(boolean holdDeliveries) throws IOException {
+        start("quorum");
+        spread(true);
+        IntStream.range(0, 6).forEach(i -> {
+            new Worker(i % 2, false);
+            run(i == 0 ? 2 : 0);
+        });
+        run(6);
+        assertThat(shares()).containsOnly(1);
+        List<Worker> before = List.copyOf(lastServed);
+        long handOversBefore = handOvers(0, 1);
+
+        workers.forEach(worker -> worker.isWorking = !holdDeliveries);
+        for (int turn = 0; turn < 10; turn++) {
+            run(holdDeliveries && turn == 0 ? 1 : 0);
+            cluster.run(100);
+            workers.forEach(Worker::work);
+        }
+        faults.crash(node(2));
+        cluster.run(15_000);
+        workers.forEach(worker -> worker.isWorking = true);
+        Collections.fill(lastServed, null);
+        run(5);
+
+        assertThat(lastServed).isEqualTo(before);
+        assertThat(handOvers(0, 1)).isEqualTo(handOversBefore);
+    }
+
+    @Test
+    void queuesThatLeaveTheRingNoLongerCount() throws IOException {
+        start("classic");
+        spread(true);
+        IntStream.range(0, 3).forEach(node -> new Worker(node, false));
+        run(6);
+        assertThat(shares()).containsOnly(2);
+
+        for (String queue : QUEUES.subList(3, 6)) {
+            cluster.command(node(0), new Command.RetireQueues(VHOST, RING, List.of(queue), OptionalLong.empty()));
+        }
+        run(10);
+        assertThat(lastServed.subList(0, 3)).containsExactlyInAnyOrderElementsOf(workers);
+    }
+}
