@@ -296,6 +296,41 @@ const scenarios = {
     await window.close();
   },
 
+  async minimal(browser) {
+    await declareRing('orders', {stable: 900, canary: 100});
+    const window = await openAt(browser, {}, 'rings', '/', 'orders');
+    const {page} = window;
+    const stable = page.getByLabel('Weight of stable', {exact: true});
+    const option = page.getByLabel('Move only the keys that must move');
+    const moved = share => page.locator('.moved b').first().filter({hasText: new RegExp(`^${share}`)});
+    await stable.fill('800');
+    await moved('18.9').waitFor();
+    await page.getByText('With --minimal').waitFor();
+
+    await option.check();
+    await moved('1.1').waitFor();
+    await page.getByRole('table', {name: 'Scaled weights'}).getByText('889').waitFor();
+    await page.getByText('The error from rounding is at most 0.1').waitFor();
+    await page.getByText('binds would undo the new weights').waitFor();
+    await page.screenshot({path: path.join(shots, 'ring-minimal-1280.png')});
+    await page.getByRole('button', {name: 'Set and pin'}).click();
+    await page.locator('.plan.idle').waitFor();
+    const {pins} = await api('GET', ['rings', '/', 'orders']);
+    assert.deepStrictEqual(Object.fromEntries(pins.map(pin => [pin.destination, pin.weight])), {stable: 889, canary: 111});
+    await eventually(async () => assert.strictEqual(await stable.inputValue(), '889'));
+
+    // After a refusal, nothing can be applied until the option is switched off.
+    window.expected.add(400);
+    await stable.fill('10000');
+    await page.getByLabel('Weight of canary', {exact: true}).fill('1');
+    await page.getByText('the ring is too small for --minimal').waitFor();
+    const apply = page.getByRole('button', {name: 'Apply'});
+    assert.ok(await apply.isDisabled());
+    await option.uncheck();
+    await eventually(async () => assert.ok(await apply.isEnabled()));
+    await window.close();
+  },
+
   async retirement(browser) {
     await declareRing('orders', {q1: 1, q2: 1});
     const {destination} = await locate('orders', 'key');

@@ -133,6 +133,11 @@ class WebUiIT {
     }
 
     @Test
+    void movesOnlyTheKeysThatMustMove() throws Exception {
+        play("minimal");
+    }
+
+    @Test
     void retiresAQueue() throws Exception {
         play("retirement");
     }

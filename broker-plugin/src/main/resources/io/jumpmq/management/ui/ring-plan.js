@@ -28,7 +28,9 @@ export class ChangePlan {
     #tones;
     #changed;
     #reset;
-    #minimal = checkbox("Move only the keys that must move (--minimal)", { onchange: () => this.follow(this.#drafts) });
+    #minimal = checkbox(["Move only the keys that must move ", h("span", { class: "whole" }, "(--minimal)")], {
+        onchange: () => this.follow(this.#drafts),
+    });
     #drafts = [];
     #preview = null;
     #previewed = [];

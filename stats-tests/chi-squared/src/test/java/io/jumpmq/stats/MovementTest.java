@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.Ring;
+import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.ring.ScaledWeights;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import io.jumpmq.stats.report.UniformityResults;
 import java.util.ArrayList;
@@ -23,6 +26,16 @@ import org.junit.jupiter.api.Test;
  */
 class MovementTest {
     private static final int SAMPLE = 2_000_000;
+
+    /** Small enough for RabbitMQ's hash, which is measurably uneven in larger samples. */
+    private static final int FORMULA_SAMPLE = 100_000;
+
+    /** These differ in how much of the ring the shrinking queue has. */
+    private static final List<Lowering> LOWERINGS = List.of(
+            new Lowering(List.of(90, 90, 90, 90), 0),
+            new Lowering(List.of(100, 100, 100, 100), 50),
+            new Lowering(List.of(900, 100), 800),
+            new Lowering(List.of(300, 200, 700), 0));
 
     private static final HashAlgorithm ALGORITHM = HashAlgorithm.JUMP;
 
@@ -52,10 +65,74 @@ class MovementTest {
                 holm.add(algorithm + ": " + name, fit(hashes, before, ring.state()));
             });
         }
+        addFormulas(holm);
         holm.report("movement", "Keys moved against keys predicted", ErrorBudget.MOVEMENT)
-                .line("Sample: %,d keys each.", SAMPLE)
+                .line("Sample: %,d keys each; %,d against a formula.", SAMPLE, FORMULA_SAMPLE)
                 .publish();
         assertThat(holm.rejected(ErrorBudget.MOVEMENT)).isEmpty();
+    }
+
+    /** A ring whose queues were bound with these weights, and whose first queue gets a lower one. */
+    private record Lowering(List<Integer> weights, int lowered) {
+        RingState<String> ring(HashAlgorithm algorithm) {
+            Ring<String> ring = new Ring<>(algorithm);
+            IntStream.range(0, weights.size()).forEach(i -> ring.bind("q" + i, weights.get(i)));
+            return ring.state();
+        }
+
+        double sum() {
+            return weights.stream().mapToInt(Integer::intValue).sum();
+        }
+
+        /**
+         * The keys of the d freed buckets move. So do those of the array's last d buckets, which belong to the last
+         * queue, unless they land in that queue again.
+         */
+        double movedBySwap() {
+            double freed = weights.get(0) - lowered;
+            double last = weights.get(weights.size() - 1);
+            return freed / sum() * (2 - last / (sum() - freed));
+        }
+
+        /** Only the share that the first queue loses moves. Its new weight is rounded to a whole bucket. */
+        double movedWithTheSumKept() {
+            double scaled = Math.rint(lowered * sum() / (sum() - weights.get(0) + lowered));
+            return (weights.get(0) - scaled) / sum();
+        }
+    }
+
+    /** Tests both kinds of movement against their formulas: the swap, and a change that keeps the sum of the weights. */
+    private static void addFormulas(Holm holm) {
+        for (HashAlgorithm algorithm : HashAlgorithm.values()) {
+            long[] hashes = BucketCounts.hashes(algorithm, KeyFamily.UUID, 0, FORMULA_SAMPLE);
+            for (Lowering lowering : LOWERINGS) {
+                RingState<String> before = lowering.ring(algorithm);
+                Map<String, Integer> wanted = Map.of("q0", lowering.lowered());
+                RingChange<String> swap = RingPlan.of(before, wanted).change();
+                RingChange<String> minimal = RingPlan.of(
+                                before,
+                                ScaledWeights.of(before.weights(), wanted).weights())
+                        .change();
+                String name = algorithm + ": the first of " + lowering.weights() + " gets " + lowering.lowered();
+                holm.add(name + ", by the swap", fit(hashes, swap, lowering.movedBySwap()));
+                holm.add(name + ", with the sum kept", fit(hashes, minimal, lowering.movedWithTheSumKept()));
+                assertThat(Arrays.stream(hashes).filter(hash -> moves(minimal, hash)))
+                        .as(name)
+                        .allMatch(hash -> at(before, hash).equals("q0"));
+            }
+        }
+    }
+
+    /** Checks that the preview equals a formula's share, and runs a chi-squared test of the keys that move against it. */
+    private static double fit(long[] hashes, RingChange<String> change, double share) {
+        assertThat(change.movement().total()).isCloseTo(share, within(1e-12));
+        long moved = Arrays.stream(hashes).filter(hash -> moves(change, hash)).count();
+        return GoodnessOfFit.of(new long[] {moved, hashes.length - moved}, new double[] {share, 1 - share})
+                .pValue();
+    }
+
+    private static boolean moves(RingChange<String> change, long hash) {
+        return !at(change.before(), hash).equals(at(change.after(), hash));
     }
 
     /** Adding weight w to N buckets moves w/(N + w) of the keys, only to the new queue and equally from all buckets. */
