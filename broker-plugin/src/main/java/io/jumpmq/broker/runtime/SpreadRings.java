@@ -79,7 +79,7 @@ public final class SpreadRings {
     private RingShares sharesOf(ExchangeRecord ring, Map<QueueRecord, Integer> weights) {
         Map<String, Integer> byName = new LinkedHashMap<>();
         weights.forEach((queue, weight) -> byName.put(queue.name(), weight));
-        RingShares next = new RingShares(byName);
+        RingShares next = new RingShares(byName, context.queues().capacities().spread());
         RingShares last = shares.get(ring);
         return last != null && last.isLike(next) ? last : next;
     }

@@ -1,7 +1,7 @@
 package io.jumpmq.broker.queue.backlog;
 
 /**
- * The limits on an elastic queue's internal structures. They are not settings: a broker always uses the {@link #DEFAULT}, and
+ * The limits on a queue's internal structures. They are not settings: a broker always uses the {@link #DEFAULT}, and
  * simulations choose small ones, so that the code beyond each limit runs all the time. Each must be at least 2. One page
  * says what happens beyond each: {@code docs/internals/memory.md}.
  *
@@ -12,6 +12,7 @@ package io.jumpmq.broker.queue.backlog;
  * @param dueKeys how many keys whose delay has ended compete for the consumers at once. The tenants share this number
  * @param keysInFlight how many keys of one bucket may have an unsettled delivery
  * @param loadMessages how many messages one load reads for each of its purposes
+ * @param spread those of a queue whose ring spreads its consumers. All others are an elastic queue's
  */
 public record Capacities(
         int lines,
@@ -20,12 +21,37 @@ public record Capacities(
         int unpackedKeys,
         int dueKeys,
         int keysInFlight,
-        int loadMessages) {
+        int loadMessages,
+        SpreadLimits spread) {
     public static final Capacities DEFAULT =
             new Capacities(100_000, 65_535, 16_384, 4_096, 1_024, 64, Pager.MAX_LOAD_MESSAGES);
 
     /** Parking a key costs far more than loading its message, so the keys of one load are spread over this many turns. */
     private static final int SLICES_PER_LOAD = 16;
+
+    public Capacities(
+            int lines,
+            int tenantNumbers,
+            int rememberedTenants,
+            int unpackedKeys,
+            int dueKeys,
+            int keysInFlight,
+            int loadMessages) {
+        this(
+                lines,
+                tenantNumbers,
+                rememberedTenants,
+                unpackedKeys,
+                dueKeys,
+                keysInFlight,
+                loadMessages,
+                SpreadLimits.DEFAULT);
+    }
+
+    public Capacities with(SpreadLimits other) {
+        return new Capacities(
+                lines, tenantNumbers, rememberedTenants, unpackedKeys, dueKeys, keysInFlight, loadMessages, other);
+    }
 
     /** How many keys get their waits back in one turn of the loop, after a restart, a failover or a change of the key. */
     public int restoredKeys() {

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.delivery;
 
 import static io.jumpmq.broker.queue.log.QueueEntry.NEVER;
 
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 
 /**
@@ -19,8 +20,6 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
  * <p>The back-off is ten times the time that may have been lost, so a consumer that never settles all keeps nine tenths of its rate.
  */
 final class HandOver {
-    static final long FIRST_STALL_MILLIS = 1_000;
-    static final long LAST_STALL_MILLIS = 8_000;
     static final long MAX_BACK_OFF_MILLIS = 600_000;
 
     /** The time that deliveries with automatic acknowledgement get to reach their client, also through another node. */
@@ -29,7 +28,8 @@ final class HandOver {
     private static final int BACK_OFF_FACTOR = 10;
 
     private final QueueConsumer consumer;
-    private long stallMillis = FIRST_STALL_MILLIS;
+    private final SpreadLimits limits;
+    private long stallMillis;
     private long backOffMillis;
     private long retryAtMillis = Long.MIN_VALUE;
 
@@ -49,8 +49,10 @@ final class HandOver {
     private long waitingSinceMillis;
     private long stillSinceMillis;
 
-    HandOver(QueueConsumer consumer, long nowMillis) {
+    HandOver(QueueConsumer consumer, SpreadLimits limits, long nowMillis) {
         this.consumer = consumer;
+        this.limits = limits;
+        this.stallMillis = limits.stallMillis();
         resume(nowMillis);
     }
 
@@ -114,7 +116,7 @@ final class HandOver {
                 nowMillis - (nowMillis >= stalledAtMillis(maxStallMillis) ? stillSinceMillis : waitingSinceMillis);
         backOffMillis = Math.min(MAX_BACK_OFF_MILLIS, Math.max(BACK_OFF_FACTOR * lostMillis, 2 * backOffMillis));
         retryAtMillis = nowMillis + backOffMillis;
-        stallMillis = Math.min(LAST_STALL_MILLIS, 2 * stallMillis);
+        stallMillis = Math.min(limits.lastStallMillis(), 2 * stallMillis);
         resume(nowMillis);
     }
 

@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.delivery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.ring.Spread;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayDeque;
@@ -15,13 +16,8 @@ import java.util.OptionalLong;
  * share it, so the queues that see the same workers cause one calculation. Any thread may use it.
  */
 public final class RingShares {
-    /** Beyond this number of queues times workers, each queue takes its {@linkplain Spread#firstChoice first choice}. */
-    static final int MAX_PAIRS = 1_000_000;
-
-    /** The calculations of one ring may read {@link #MAX_PAIRS} pairs in this time. */
+    /** The calculations of one ring may read {@link SpreadLimits#pairs} pairs in this time. */
     static final long BUDGET_MILLIS = 1_000;
-
-    private static final int MAX_RESULTS = 8;
 
     /**
      * One queue of a ring.
@@ -36,7 +32,7 @@ public final class RingShares {
          * @param workers in ascending order, and at least one
          */
         OptionalLong workerAmong(long[] workers, long nowMillis) {
-            return (long) ring.queues.length * workers.length > MAX_PAIRS
+            return (long) ring.queues.length * workers.length > ring.limits.pairs()
                     ? OptionalLong.of(firstChoice(workers))
                     : ring.workerOf(index, workers, nowMillis);
         }
@@ -49,6 +45,8 @@ public final class RingShares {
     @SuppressWarnings("ArrayRecordComponent") // The arrays are never changed, and these records are not compared.
     private record Result(long[] workers, long[] owners) {}
 
+    final SpreadLimits limits;
+
     private final long[] queues;
     private final int[] weights;
 
@@ -59,7 +57,8 @@ public final class RingShares {
     private long spentUntilMillis = Long.MIN_VALUE;
 
     /** @param weightsByName its order gives each queue its {@linkplain Place#index index} */
-    public RingShares(Map<String, Integer> weightsByName) {
+    public RingShares(Map<String, Integer> weightsByName, SpreadLimits limits) {
+        this.limits = limits;
         this.queues = weightsByName.keySet().stream()
                 .mapToLong(name -> HashAlgorithm.JUMP.hash(name.getBytes(UTF_8)))
                 .toArray();
@@ -81,10 +80,11 @@ public final class RingShares {
         if (spentUntilMillis > nowMillis + BUDGET_MILLIS) {
             return OptionalLong.empty();
         }
-        spentUntilMillis =
-                Math.max(spentUntilMillis, nowMillis) + 1 + BUDGET_MILLIS * queues.length * workers.length / MAX_PAIRS;
+        spentUntilMillis = Math.max(spentUntilMillis, nowMillis)
+                + 1
+                + BUDGET_MILLIS * queues.length * workers.length / limits.pairs();
         results.addFirst(new Result(workers, Spread.assign(queues, weights, workers)));
-        if (results.size() > MAX_RESULTS) {
+        if (results.size() > limits.results()) {
             results.removeLast();
         }
         return OptionalLong.of(results.getFirst().owners[index]);

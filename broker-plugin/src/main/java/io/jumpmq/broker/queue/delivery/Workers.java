@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.delivery;
 
 import static io.jumpmq.broker.queue.log.QueueEntry.NEVER;
 
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import java.util.HashMap;
 import java.util.List;
@@ -15,22 +16,19 @@ import java.util.stream.Collectors;
  * soon leaves too. After that, a new worker must outlive it to become steady.
  */
 final class Workers {
-    static final long STEADY_MILLIS = 3_000;
-
-    /** A worker that stays this long is in no crash loop. */
-    static final long SHORT_STAY_MILLIS = 30_000;
-
-    /** How long a departure and a crash loop are remembered. */
-    static final long MEMORY_MILLIS = 60_000;
-
     private record Stay(long sinceMillis, long steadyFromMillis, boolean followsDeparture) {}
 
+    private final SpreadLimits limits;
     private final Map<Long, Stay> stays = new HashMap<>();
     private long departureKnownUntilMillis = Long.MIN_VALUE;
     private long crashLoopUntilMillis = Long.MIN_VALUE;
 
     /** The longest stay in the present crash loop. */
     private long crashStayMillis;
+
+    Workers(SpreadLimits limits) {
+        this.limits = limits;
+    }
 
     /** Takes note of the present consumers, and returns whether a worker has joined or left. */
     boolean update(List<QueueConsumer> consumers, long nowMillis) {
@@ -45,16 +43,16 @@ final class Workers {
             }
         });
         stays.keySet().retainAll(present);
-        Stay stay =
-                new Stay(nowMillis, nowMillis + crashStayMillis + STEADY_MILLIS, nowMillis < departureKnownUntilMillis);
+        Stay stay = new Stay(
+                nowMillis, nowMillis + crashStayMillis + limits.steadyMillis(), nowMillis < departureKnownUntilMillis);
         present.forEach(worker -> stays.putIfAbsent(worker, stay));
         return true;
     }
 
     private void left(Stay stay, long nowMillis) {
-        departureKnownUntilMillis = nowMillis + MEMORY_MILLIS;
-        if (stay.followsDeparture && nowMillis - stay.sinceMillis < SHORT_STAY_MILLIS) {
-            crashLoopUntilMillis = nowMillis + MEMORY_MILLIS;
+        departureKnownUntilMillis = nowMillis + limits.memoryMillis();
+        if (stay.followsDeparture && nowMillis - stay.sinceMillis < limits.shortStayMillis()) {
+            crashLoopUntilMillis = nowMillis + limits.memoryMillis();
             crashStayMillis = Math.max(crashStayMillis, nowMillis - stay.sinceMillis);
         }
     }
