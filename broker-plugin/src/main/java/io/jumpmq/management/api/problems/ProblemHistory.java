@@ -8,12 +8,16 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the problems that have ended in the last 24 hours. Times are those of the system clock. Thread-safe. */
+/**
+ * Remembers the problems that have ended in the last 24 hours. An {@linkplain Incidents incident} that changes its kind counts as
+ * one problem. Times are those of the system clock. Thread-safe.
+ */
 public final class ProblemHistory {
     /** The limit for the ended problems, and that for the current ones. */
     static final int MAX_PROBLEMS = 1_000;
@@ -33,9 +37,16 @@ public final class ProblemHistory {
                     String.valueOf(row.get("name")),
                     String.valueOf(row.get("kind")));
         }
+
+        boolean continues(Subject earlier) {
+            return name.equals(earlier.name)
+                    && type.equals(earlier.type)
+                    && Objects.equals(vhost, earlier.vhost)
+                    && Incidents.continues(earlier.kind, kind);
+        }
     }
 
-    /** @param severity the worst that it had, with the cause at that time */
+    /** @param severity the worst that it had, with the kind and the cause at that time */
     private record Period(Subject subject, String severity, String cause, long startedAt, long endedAt) {
         static Period of(Map<String, @Nullable Object> row, long startedAt, long endedAt) {
             String cause = String.valueOf(row.get("cause"));
@@ -57,14 +68,21 @@ public final class ProblemHistory {
                     && other.startedAt <= endedAt + GAP_MILLIS;
         }
 
-        Period join(Period other) {
-            Period worse = other.rank() < rank() ? other : this;
+        /** Whether it has ended so recently that a present problem continues it. */
+        boolean isContinuedBy(Subject present, long nowMillis) {
+            return endedAt >= nowMillis - GAP_MILLIS && present.continues(subject);
+        }
+
+        /** Of two kinds with the same severity, the later one remains, because it rests on more evidence. */
+        Period join(Period later) {
+            boolean isReplaced = later.rank() < rank() || (later.rank() == rank() && !later.subject.equals(subject));
+            Period worse = isReplaced ? later : this;
             return new Period(
-                    subject,
+                    worse.subject,
                     worse.severity,
                     worse.cause,
-                    Math.min(startedAt, other.startedAt),
-                    Math.max(endedAt, other.endedAt));
+                    Math.min(startedAt, later.startedAt),
+                    Math.max(endedAt, later.endedAt));
         }
 
         Map<String, @Nullable Object> row() {
@@ -81,7 +99,9 @@ public final class ProblemHistory {
         }
     }
 
+    /** By the subject of the present row, whose kind may differ from the period's. */
     private final Map<Subject, Period> current = new HashMap<>();
+
     private final List<Period> ended = new ArrayList<>();
 
     /** Whether these rows are the problems of the last {@link #record}. */
@@ -97,12 +117,12 @@ public final class ProblemHistory {
     synchronized void record(ProblemList list, long nowMillis) {
         List<Map<String, @Nullable Object>> rows = list.rows();
         Set<Subject> present = subjects(rows);
-        List<Period> gone = current.values().stream()
-                .filter(period ->
-                        !present.contains(period.subject) && list.hasAll(period.subject.type, period.subject.kind))
+        List<Subject> gone = current.keySet().stream()
+                .filter(subject -> !present.contains(subject))
+                .filter(subject -> list.hasAll(subject.type, subject.kind) || isReplaced(subject, present))
                 .toList();
-        for (Period period : gone) {
-            current.remove(period.subject);
+        for (Subject subject : gone) {
+            Period period = Objects.requireNonNull(current.remove(subject));
             ended.add(new Period(period.subject, period.severity, period.cause, period.startedAt, nowMillis));
         }
         rows.forEach(row -> note(Period.of(row, nowMillis - Listing.number(row, "age_milliseconds"), nowMillis)));
@@ -110,20 +130,25 @@ public final class ProblemHistory {
         keepWorst(ended, MAX_PROBLEMS);
     }
 
+    /** Whether a new row continues this problem. An incomplete list shows that too. */
+    private boolean isReplaced(Subject known, Set<Subject> present) {
+        return present.stream().anyMatch(subject -> subject.continues(known) && !current.containsKey(subject));
+    }
+
     private void note(Period now) {
         Period known = current.get(now.subject);
         if (known != null) {
             current.put(now.subject, known.join(now));
         } else if (current.size() < MAX_PROBLEMS) {
-            current.put(now.subject, absorb(ended, now));
+            current.put(now.subject, absorb(ended, now, one -> now.touches(one) || one.isContinuedBy(now.subject, now.endedAt)));
         }
     }
 
     /** Removes the periods that belong to this one from a list, and returns their union. */
-    private static Period absorb(List<Period> periods, Period period) {
-        List<Period> touching = periods.stream().filter(period::touches).toList();
-        periods.removeAll(touching);
-        return touching.stream().reduce(period, (whole, earlier) -> earlier.join(whole));
+    private static Period absorb(List<Period> periods, Period period, Predicate<Period> belongs) {
+        List<Period> parts = periods.stream().filter(belongs).toList();
+        periods.removeAll(parts);
+        return parts.stream().reduce(period, (whole, earlier) -> earlier.join(whole));
     }
 
     /** Drops the least serious periods, and of those the oldest, so that much information cannot displace an incident. */
@@ -141,7 +166,7 @@ public final class ProblemHistory {
 
     /**
      * Merges what several nodes remember into at most {@code count} rows, the latest first. It leaves out a problem that a
-     * node takes for ended although it is among the present rows.
+     * node takes for ended although one of the present rows continues it.
      */
     static List<Map<String, @Nullable Object>> merge(
             List<Map<String, @Nullable Object>> remembered,
@@ -153,11 +178,11 @@ public final class ProblemHistory {
         for (Map<String, @Nullable Object> row : remembered) {
             Period period = Period.of(row, Listing.number(row, "started_at"), Listing.number(row, "ended_at"));
             List<Period> others = bySubject.computeIfAbsent(period.subject, subject -> new ArrayList<>());
-            others.add(absorb(others, period));
+            others.add(absorb(others, period, period::touches));
         }
         List<Period> all = bySubject.values().stream()
                 .flatMap(List::stream)
-                .filter(period -> !continuing.contains(period.subject) || period.endedAt < nowMillis - GAP_MILLIS)
+                .filter(period -> continuing.stream().noneMatch(subject -> period.isContinuedBy(subject, nowMillis)))
                 .collect(Collectors.toCollection(ArrayList::new));
         keepWorst(all, count);
         return all.stream()

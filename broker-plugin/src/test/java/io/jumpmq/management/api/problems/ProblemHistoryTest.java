@@ -87,6 +87,54 @@ class ProblemHistoryTest {
         assertThat(ended()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "BEHIND, HANGING, 0, hanging",
+        "BEHIND, HANGING, 20000, hanging",
+        "STUCK_KEYS, HANGING, 0, hanging",
+        "OUTAGE, RECOVERING, 0, outage",
+        "NO_CONSUMERS, ABANDONED, 0, abandoned"
+    })
+    void anIncidentThatChangesItsKindEndsOnceWithItsWorstKind(
+            ProblemKind first, ProblemKind second, long gapMillis, String worst) {
+        history.record(whole(List.of(row("q", first, true))), MINUTE);
+        if (gapMillis > 0) {
+            history.record(whole(List.of()), 2 * MINUTE - gapMillis);
+        }
+        for (long now : new long[] {2 * MINUTE, 5 * MINUTE}) {
+            history.record(whole(List.of(row("q", second, true))), now);
+            assertThat(ended()).isEmpty();
+        }
+
+        history.record(whole(List.of()), 6 * MINUTE);
+
+        assertThat(ended())
+                .singleElement()
+                .extracting("kind", "severity", "started_at", "ended_at")
+                .containsExactly(worst, "critical", MINUTE - 1_000, 6 * MINUTE);
+    }
+
+    @Test
+    void anIncidentAlsoChangesItsKindWhileANodeIsSilent() {
+        history.record(whole(List.of(row("q", ProblemKind.BEHIND, false))), MINUTE);
+        history.record(new ProblemList(List.of(hang(true)), 0, List.of("n2"), List.of()), 2 * MINUTE);
+        history.record(whole(List.of(hang(true))), 5 * MINUTE);
+
+        assertThat(ended()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"q, PAUSED", "q, DROPPING", "q, STUCK_KEYS", "other, RECOVERING"})
+    void anUnrelatedProblemDoesNotHideThatAnOutageHasEnded(String queue, ProblemKind next) {
+        List<Map<String, Object>> present = List.of(row(queue, next, false));
+        history.record(whole(List.of(row("q", ProblemKind.OUTAGE, false))), MINUTE);
+        history.record(whole(present), 2 * MINUTE);
+
+        assertThat(ProblemHistory.merge(ended(), present, 2 * MINUTE, 10))
+                .extracting(row -> row.get("kind"))
+                .containsExactly("outage");
+    }
+
     @Test
     void aQueuesProblemDoesNotEndWhileOnlyThoseOfNodesAreKnown() {
         history.record(whole(List.of(hang(false))), 10_000);
