@@ -1640,7 +1640,7 @@ const scenarios = {
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
     await window.visit('queues', '/', 'orders');
     window.expected.add(409);
-    await destroy(page, 'Skip its message…');
+    await page.getByRole('button', {name: 'Skip…', exact: true}).first().click();
     await destroy(dialog, 'Skip');
     await page.getByText('The message was skipped. The queue still holds 1 dead letter ').waitFor();
     await destroy(page, 'Skip all keys…');
@@ -1681,14 +1681,14 @@ const scenarios = {
       return (await answer.json()).sequence;
     };
     const sequence = await first();
-    const row = {type: 'queue', vhost: '/', name: 'jobs', kind: 'behind', severity: 'warning', cause: HOSTILE, advice: HOSTILE, command: HOSTILE, permitted: true};
+    const row = {type: 'queue', vhost: '/', name: 'jobs', kind: 'hanging', severity: 'warning', cause: HOSTILE, advice: HOSTILE, command: HOSTILE, permitted: true};
     const window = await Window.open(browser);
     const {page} = window;
     window.expected.add(409);
-    await amend(page, /api\/problems\?/, {problems: [{...row, skip: {hex, sequence}}, {...row, name: 'hidden'}]});
+    await amend(page, /api\/problems\?/, {problems: [{...row, skip: {hex, sequence}}, {...row, name: 'healthy', skip: {hex, sequence}, may_be_healthy: true}, {...row, name: 'hidden'}]});
     await window.login();
     await page.locator('.problems').getByRole('link', {name: 'hidden'}).waitFor();
-    await press(page, 'Skip the running message…'); // This fails if the other row has the button too.
+    await press(page, 'Skip the running message…'); // This fails if another row has the button too.
     await page.getByRole('dialog').getByText('hangs').waitFor();
     await page.getByRole('dialog').getByRole('button', {name: 'Skip'}).click();
     await page.getByRole('dialog').getByRole('button', {name: 'Drop'}).click();
@@ -1746,39 +1746,42 @@ const scenarios = {
     const {page} = window;
     const dialog = page.locator('dialog[open]');
     const incident = page.locator('.incident');
-    const pressOnFirstScreen = async (queue, name) => {
+    const readOnFirstScreen = async (queue, advice, buttons = []) => {
       await window.visit('queues');
       const row = page.locator('tr', {has: page.getByRole('link', {name: queue, exact: true})});
       await row.locator('.badge.bad, .badge.change').first().waitFor();
       assert.strictEqual(await row.getByText(/^(running|keeps up)$/).count(), 0, `${queue} looks healthy`);
       await row.getByRole('link').click();
-      const button = incident.getByRole('button', {name, exact: true});
+      const banner = incident.locator('.banner', {hasText: advice});
+      await banner.waitFor();
+      assert.deepStrictEqual(await incident.locator('.actions button').allInnerTexts(), buttons);
       for (const [width, height] of [[1280, 720], [390, 667]]) {
         await page.setViewportSize({width, height});
-        const box = await button.boundingBox();
-        assert.ok(box.y + box.height <= height, `${name} ends at ${box.y + box.height} of ${height} pixels`);
-        assert.ok(await button.evaluate(one => one.parentElement === one.closest('.banner').lastChild), `${name} precedes its explanation`);
+        const box = await banner.boundingBox();
+        assert.ok(box.y + box.height <= height, `${advice} ends at ${box.y + box.height} of ${height} pixels`);
         assert.deepStrictEqual(await page.evaluate(inaccessible), []);
         await page.screenshot({path: path.join(shots, `incident-${queue}-${width}.png`), fullPage: true});
         assert.deepStrictEqual(await page.evaluate(clipped), []);
       }
-      await button.click();
     };
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
 
-    await pressOnFirstScreen('outage', 'Retry all keys now…');
+    await readOnFirstScreen('outage', 'Check the service behind the consumers');
+    await press(page, 'Retry all keys…');
     await press(dialog, 'Retry');
     await page.getByText(/^Retried \d+ keys?\.$/).waitFor();
 
-    await pressOnFirstScreen('flood', 'Purge its messages…');
+    await readOnFirstScreen('flood', 'The other tenants still get their turns');
+    await press(page.locator('tr', {hasText: 'acme'}), 'Manage…');
+    await press(page, 'Purge the tenant…');
     await dialog.getByText('Purge the tenant acme?').waitFor();
     await destroy(dialog, 'Purge');
-    await incident.getByText(/^Dropped [\d,]+ messages/).waitFor();
+    await page.getByText(/^Dropped [\d,]+ messages/).waitFor();
 
     window.expected.add(409);
-    await pressOnFirstScreen('hanging', 'Show all 2 stuck keys');
-    await incident.getByText('has the next step').waitFor();
+    await readOnFirstScreen('hanging', 'has the next step', ['Show all 2 stuck keys']);
+    await press(incident, 'Show all 2 stuck keys');
     const card = page.getByRole('region', {name: 'Stuck keys'});
     const skips = page.getByRole('button', {name: /^Skip( its message| selected)?…$/});
     const onlyWaits = card.locator('tr', {hasText: 'customer-14'}).getByText('Note 1');
@@ -1812,9 +1815,9 @@ const scenarios = {
     await api('POST', ['queues', '/', 'hanging', 'keys', 'skip'], {key: 'customer-14', drop: true});
     await page.locator('.badge.good', {hasText: 'keeps up'}).waitFor();
 
-    await pressOnFirstScreen(destination, 'Retire from shards…');
-    await press(dialog, 'Retire');
-    await incident.waitFor({state: 'hidden'});
+    await readOnFirstScreen(destination, 'Start a consumer');
+    await incident.getByRole('link', {name: 'shards'}).click();
+    await page.getByRole('button', {name: `Retire ${destination}`}).waitFor();
     await window.close();
   },
 
@@ -1946,7 +1949,8 @@ const scenarios = {
     await card.getByRole('heading', {name: 'Tenant acme'}).waitFor();
     await card.getByLabel('Pause the tenant for').selectOption('1 h');
     await press(card, 'Pause the tenant');
-    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).getByRole('button', {name: 'Resume the tenant'}).waitFor();
+    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).getByText('Start a consumer').waitFor();
+    assert.strictEqual(await page.locator('.incident .actions').count(), 0, 'to resume the tenant is not the first step');
     await row('acme').locator('.badge.plain', {hasText: 'tenant paused'}).waitFor();
     for (const width of [390, 1280]) {
       await page.setViewportSize({width, height: 900});

@@ -16,6 +16,7 @@ import io.jumpmq.metrics.DropReason;
 import io.jumpmq.security.Principal;
 import io.jumpmq.security.Token;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,9 @@ public abstract class Admitted implements Stage {
      * unblocked.
      */
     protected void onAlarm(String reason) {}
+
+    /** The properties that the client sent when it opened the connection. */
+    protected abstract FieldTable clientProperties();
 
     public final boolean isOpen() {
         return connection.isIn(this);

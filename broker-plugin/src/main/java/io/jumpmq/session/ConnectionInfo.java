@@ -28,6 +28,8 @@ public record ConnectionInfo(
         Socket socket,
         List<ChannelInfo> channels) {
 
+    private static final int MAX_SHORT_NAME = 255;
+
     /** The connection's flow-control state, with RabbitMQ's names. */
     public enum State {
         RUNNING,
@@ -93,6 +95,14 @@ public record ConnectionInfo(
     /** The connection name that the client provided, or null. */
     public @Nullable String clientName() {
         return clientName(clientProperties);
+    }
+
+    /** The first 255 characters of the connection name in these client properties, for reports that repeat it; or null. */
+    public static @Nullable String shortClientName(FieldTable clientProperties) {
+        String name = clientName(clientProperties);
+        return name == null || name.codePointCount(0, name.length()) <= MAX_SHORT_NAME
+                ? name
+                : name.substring(0, name.offsetByCodePoints(0, MAX_SHORT_NAME));
     }
 
     /** The connection name in these client properties, or null. */

@@ -62,6 +62,7 @@ public final class DeliveryRequests {
                     .add(
                             from.requester(),
                             context.name(),
+                            ConnectionInfo.shortClientName(from.clientProperties()),
                             verb,
                             result,
                             context.loop().nowMillis());

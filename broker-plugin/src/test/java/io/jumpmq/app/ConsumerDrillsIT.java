@@ -230,7 +230,9 @@ class ConsumerDrillsIT extends DrillScenario {
         publish(node, 20, 20);
         NodeProcess.await("all are dropped", () -> problems(node).out().contains("dropped 20 of 20"));
 
-        awaitRow(node, DROPPING).advises("pause the queue while they fail").paste();
+        awaitRow(node, DROPPING)
+                .advises("Pause the queue while its consumers fail")
+                .paste();
         publish(node, 100, 20);
         isRepaired.set(true);
         awaitRow(node, PAUSED).paste();

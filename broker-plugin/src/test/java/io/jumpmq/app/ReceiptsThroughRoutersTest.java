@@ -81,7 +81,8 @@ class ReceiptsThroughRoutersTest extends RouterScenario {
         assertThat(returned).hasSize(3).allMatch(one -> one.getReplyText().contains("another user"));
         assertThat(worker.basicGet("foreign", false)).isNull();
         assertThat(run("problems").out())
-                .contains("(requests_refused)", "'r1' has refused 3 requests", "as the user that consumes");
+                .contains("(requests_refused)", "'r1' has refused 3 requests", "as the user that consumes")
+                .contains("from the client 'other-worker', on the connection 127.0.0.1:");
         assertThat(run("problems", "--username=other").out()).contains("requests_refused");
         assertThat(run("problems", "--username=bystander").out())
                 .doesNotContain("requests_refused")

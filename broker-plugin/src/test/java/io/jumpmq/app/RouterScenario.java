@@ -82,7 +82,7 @@ abstract class RouterScenario {
         factory.setUri(at.uri());
         factory.setUsername(user);
         factory.setAutomaticRecoveryEnabled(false);
-        connections.add(factory.newConnection());
+        connections.add(factory.newConnection(user + "-worker"));
         Channel channel = connections.get(connections.size() - 1).createChannel();
         channel.confirmSelect();
         return channel;

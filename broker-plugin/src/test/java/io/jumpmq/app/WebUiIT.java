@@ -366,7 +366,7 @@ class WebUiIT {
     }
 
     @Test
-    void resolvesAnOutageAFloodAHangAndAnAbandonedQueueOnTheFirstScreen() throws Exception {
+    void advisesOnAnOutageAFloodAHangAndAnAbandonedQueueOnTheFirstScreen() throws Exception {
         try (JumpMq broker =
                         JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
                 ElasticScene outage = new ElasticScene(broker, "outage", Map.of("x-queue-type", "elastic"));

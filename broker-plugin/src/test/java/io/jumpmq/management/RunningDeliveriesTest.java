@@ -155,7 +155,7 @@ class RunningDeliveriesTest extends KeyScenario {
     }
 
     @Test
-    void theVerdictNamesTheConnectionOfItsMember() throws Exception {
+    void theVerdictAndItsRowNameTheClientOfTheMemberFirst() throws Exception {
         declareWith(Map.of("x-queue-type", "elastic"));
         Channel worker = worker("broken");
         worker.basicQos(1);
@@ -166,9 +166,14 @@ class RunningDeliveriesTest extends KeyScenario {
                 Map.of(),
                 IntStream.range(0, 300).mapToObj(Integer::toString).toArray(String[]::new));
 
-        await().untilAsserted(() -> assertThat(
-                        api.get(MEMBERS).json().at("/verdict/summary").asText())
-                .containsPattern("ember 'amq.member-\\w+' on connection 'broken' from 127.0.0.1:\\d+"));
+        await().untilAsserted(() -> assertThat(List.of(
+                        api.get(MEMBERS).json().at("/verdict/summary").asText(),
+                        api.get("problems").json().at("/problems/0/cause").asText()))
+                .allSatisfy(text -> assertThat(text)
+                        .containsPattern("lient 'broken' \\(member 'amq.member-\\w+' from 127.0.0.1:\\d+")));
+        Api reader = user("work", "");
+        api.put("users/limited", "{\"password\":\"p\",\"tags\":\"management\"}");
+        assertThat(reader.get("problems").text()).contains("amq.member-").doesNotContain("broken");
     }
 
     @Test

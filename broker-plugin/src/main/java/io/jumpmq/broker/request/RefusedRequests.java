@@ -29,8 +29,15 @@ public final class RefusedRequests {
     /**
      * Some refusals of one series.
      *
-     * @param connection the name of the connection that has sent the last of these requests */
-    public record Refusals(Kind kind, long count, long sinceMillis, String connection) {}
+     * @param connection the name of the connection that has sent the last of these requests
+     * @param clientName the name that its client has given that connection, if any
+     */
+    public record Refusals(
+            Kind kind,
+            long count,
+            long sinceMillis,
+            String connection,
+            @Nullable String clientName) {}
 
     private static final class Series {
         final long firstMillis;
@@ -39,6 +46,8 @@ public final class RefusedRequests {
         long count;
         long logged;
         String connection = "";
+
+        @Nullable String clientName;
 
         Series(long nowMillis) {
             firstMillis = nowMillis;
@@ -58,13 +67,19 @@ public final class RefusedRequests {
      *
      * @param verb null if the request has no valid one */
     public synchronized void add(
-            Requester requester, String connection, @Nullable Verb verb, RequestResult result, long nowMillis) {
+            Requester requester,
+            String connection,
+            @Nullable String clientName,
+            @Nullable Verb verb,
+            RequestResult result,
+            long nowMillis) {
         Kind kind = new Kind(requester, result, result.isMistake(verb));
         Series former = series.remove(kind);
         Series one = former == null || former.hasEnded(nowMillis) ? new Series(nowMillis) : former;
         one.count++;
         one.lastMillis = nowMillis;
         one.connection = connection;
+        one.clientName = clientName;
         series.put(kind, one);
         if (series.size() > MAX_SERIES) {
             series.remove(series.keySet().iterator().next());
@@ -76,7 +91,7 @@ public final class RefusedRequests {
         List<Refusals> due = new ArrayList<>();
         series.forEach((kind, one) -> {
             if (one.count > one.logged && nowMillis >= one.nextLogMillis) {
-                due.add(new Refusals(kind, one.count - one.logged, one.firstMillis, one.connection));
+                due.add(new Refusals(kind, one.count - one.logged, one.firstMillis, one.connection, one.clientName));
                 one.logged = one.count;
                 one.nextLogMillis = nowMillis + LOG_INTERVAL_MILLIS;
             }
@@ -90,7 +105,7 @@ public final class RefusedRequests {
         List<Refusals> repeated = new ArrayList<>();
         series.forEach((kind, one) -> {
             if (kind.isMistake && one.count >= REPEATED && !one.hasEnded(nowMillis)) {
-                repeated.add(new Refusals(kind, one.count, one.firstMillis, one.connection));
+                repeated.add(new Refusals(kind, one.count, one.firstMillis, one.connection, one.clientName));
             }
         });
         return repeated;

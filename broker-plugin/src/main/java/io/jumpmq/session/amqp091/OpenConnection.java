@@ -14,6 +14,7 @@ import io.jumpmq.session.Departure;
 import io.jumpmq.session.HeldMemory;
 import io.jumpmq.session.MessageSizeLimit;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
@@ -250,6 +251,11 @@ final class OpenConnection extends Admitted implements ConnectionState {
     }
 
     // The client's properties and the negotiated limits.
+
+    @Override
+    protected FieldTable clientProperties() {
+        return client.properties();
+    }
 
     Handshake.Client client() {
         return client;

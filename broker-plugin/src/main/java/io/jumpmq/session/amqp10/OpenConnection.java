@@ -549,7 +549,8 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
     }
 
     /** The client's properties, converted to text. The connection name defaults to the container id. */
-    private FieldTable clientProperties() {
+    @Override
+    protected FieldTable clientProperties() {
         Map<String, Object> properties = new LinkedHashMap<>();
         properties.put(Handshake.CONNECTION_NAME, open.getContainerId());
         if (open.getProperties() != null) {

@@ -31,14 +31,6 @@ export class ActionMenu {
         option.disabled = !isOffered;
     }
 
-    /** Shows the form of an action, and takes the user there. */
-    reveal(name) {
-        this.#select.value = name;
-        this.#show();
-        this.element.scrollIntoView();
-        this.#select.focus({ preventScroll: true });
-    }
-
     #show() {
         for (const [name, { panel, onShow }] of this.#entries) {
             panel.hidden = name !== this.#select.value;

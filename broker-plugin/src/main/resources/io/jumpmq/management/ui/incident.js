@@ -1,24 +1,20 @@
-// What is wrong with a queue: a badge for lists, and the banners at the top of its page, with the buttons that resolve it.
+// What is wrong with a queue: a badge for lists, and the banners at the top of its page, with their advice.
+// A banner's button carries out the first step of that advice. If the broker cannot take that step, the banner has none.
 
 import { ApiError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
 import { help, helpFor } from "./help.js";
-import { purgeAfterPreview } from "./key-backlog.js";
 import { shownKey } from "./messages.js";
 import { stateBadge } from "./outage.js";
-import { actionButton as button, badge, banner, buttonRow, confirm, dangerButton, notice, unbroken } from "./parts.js";
-import { askForPause, pauseAfterAsking } from "./pause.js";
-import { retire } from "./ring-retirements.js";
+import { actionButton as button, badge, banner, buttonRow, notice, unbroken } from "./parts.js";
+import { pauseAfterAsking } from "./pause.js";
 import { href } from "./routes.js";
 import { lacksConsumers, problemBadge, problemName, queueProblem } from "./states.js";
 import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
 
 /** The verdicts in which many keys fail, so that the oldest of them is not the cause. */
 const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member"];
-
-/** The verdicts that end if one member's connection is closed. */
-const OF_ONE_CONSUMER = ["hanging", "slow_member", "failing_member", "no_prefetch_limit", "high_prefetch"];
 
 const MEASURED_ON_RINGS = ["hanging", "behind", "limited"];
 
@@ -47,7 +43,7 @@ export async function ringsThatFeed(view, queue, bindings) {
         return whole.filter(ring => ring.destinations.length > 1);
     } catch (error) {
         if (error instanceof ApiError) {
-            return []; // The banner then offers no retirement.
+            return []; // The banner then proposes no retirement.
         }
         throw error;
     }
@@ -80,22 +76,33 @@ function postponed(queue) {
     return h("p", { class: "banner", "data-key": "postponed" }, text, help("postpone", "parked key"));
 }
 
+/** @param rings see {@link ringsThatFeed} */
+function retirementAdvice(rings) {
+    const links = rings.map((ring, i) => [i > 0 && ", ", h("a", { href: href("rings", ring.vhost, ring.exchange) }, ring.exchange)]);
+    return rings.length > 0 && [" If its consumer is gone for good, retire the queue on the page of the ring ", links, ".", help("ring", "retirement")];
+}
+
+/** The name that a client has given the connection of a member or of a consumer tag, if it is known. */
+function clientName(holder, queue, members) {
+    if (members) {
+        return members.members.find(member => member.id === holder)?.client_name;
+    }
+    const [consumer, other] = (queue.consumer_details ?? []).filter(one => one.consumer_tag === holder && one.active);
+    return !other && consumer?.channel_details?.user_provided_name;
+}
+
 /** The top of a queue's page. */
 export class Incident {
     #view;
     #stuck;
     #tenants;
-    #menu;
     #banners = h("div", { class: "banners" });
-    #result = h("div", { "aria-live": "polite" });
-    element = h("div", { class: "incident" }, this.#banners, this.#result);
+    element = h("div", { class: "incident" }, this.#banners);
 
-    /** @param menu the page's actions, with those to `move` and to `purge` the messages */
-    constructor(view, { stuck, tenants, menu }) {
+    constructor(view, { stuck, tenants }) {
         this.#view = view;
         this.#stuck = stuck;
         this.#tenants = tenants;
-        this.#menu = menu;
     }
 
     /**
@@ -111,19 +118,20 @@ export class Incident {
         // A queue leader that runs an earlier release sends no verdict, and a paused queue has a banner of its own.
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
-        const ofTenant = this.#tenantButtons(verdict, tenants);
-        const isToldByKey = namesKey && ["keeps_up", "stuck_keys", "hanging"].includes(verdict?.kind) && ofTenant.length === 0;
+        const named = [verdict?.failing_tenant, verdict?.flooding_tenant, verdict?.occupying_tenant, verdict?.limited_tenant];
+        const namesTenant = tenants.some(row => named.includes(row.tenant));
+        const isToldByKey = namesKey && ["keeps_up", "stuck_keys", "hanging"].includes(verdict?.kind) && !namesTenant;
         const problem = queueProblem(queue);
         const severity = problem?.severity ?? "info";
         const isPlain = !verdict && queue.state === "running";
         const isAboutKeys = ["stuck_keys", "hanging"].includes(problem?.kind);
         // A queue can keep up and still have a problem, such as dead letters that wait.
-        const missesProblem = problem && verdict?.kind === "keeps_up" && ofTenant.length === 0;
+        const missesProblem = problem && verdict?.kind === "keeps_up" && !namesTenant;
         const told = [
-            verdict && !isToldByKey && !missesProblem && this.#verdict(verdict, problem, [...this.#remedies(queue, members, rings), ...ofTenant], members.connection),
+            verdict && !isToldByKey && !missesProblem && this.#verdict(verdict, problem, this.#firstStep(queue, verdict, tenants), members.connection, rings),
             listed && banner(listed.severity, "listed", h("bdi", null, listed.cause), listed.advice),
             isPlain && lacksConsumers(queue) && this.#abandoned(queue, severity, rings),
-            namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning", isToldByKey && members.connection),
+            namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning", clientName(stuck.oldest.holder, queue, members)),
             !verdict && queue.back_off_milliseconds !== undefined && this.#backOff(queue),
         ].filter(Boolean);
         patch(
@@ -132,137 +140,77 @@ export class Incident {
             told.length === 0 && problem && problem.kind !== "paused" && otherProblem(problem),
             queue.postponed_keys > 0 && postponed(queue),
         );
-        this.element.hidden = !this.#banners.hasChildNodes() && !this.#result.hasChildNodes();
+        this.element.hidden = !this.#banners.hasChildNodes();
     }
 
-    #verdict({ summary, advice }, problem, remedies, connection) {
+    #verdict({ summary, advice }, problem, firstStep, connection, rings) {
         const explain = helpFor("verdict", summary, advice);
-        const offered = remedies.some(Boolean) && buttonRow(remedies);
+        const offered = firstStep && buttonRow(firstStep);
         if (!problem) {
             return h("p", { class: "banner", "data-key": "verdict" }, summary, explain, offered);
         }
         const where = connection && [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."];
-        return banner(problem.severity, "verdict", h("bdi", null, summary), advice, where, explain, offered);
+        return banner(problem.severity, "verdict", h("bdi", null, summary), advice, where, retirementAdvice(rings), explain, offered);
     }
 
     #abandoned(queue, severity, rings) {
-        const fed = rings.length > 0 ? ", and a ring still sends it keys. Start a consumer, or retire the queue to move its keys and messages to the others." : ".";
-        const explanation = [`It holds ${counted(queue.messages_ready, "message")}${fed}`, rings.length > 0 && help("ring", "retirement")];
-        return banner(severity, "abandoned", "The queue has no consumers.", explanation, buttonRow(this.#backlogButtons(queue, rings)));
+        const advice = `It holds ${counted(queue.messages_ready, "message")}. Start a consumer.`;
+        return banner(severity, "abandoned", "The queue has no consumers.", advice, retirementAdvice(rings));
     }
 
     #backOff(queue) {
         const resume = buttonRow(button("Resume the queue", () => this.#resume(queue)));
-        return banner("info", "back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves.", help("back-off"), resume);
+        return banner("info", "back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves. To end the wait now, resume the queue.", help("back-off"), resume);
     }
 
-    /** @param connection that of a consumer that has stopped acknowledging, if it is known */
-    #stuckKey({ total, oldest }, severity, connection) {
-        const { actions } = this.#stuck;
-        const act = (text, verb) => button(text, () => actions.onOne(verb, { hex: oldest.hex }));
+    /** @param client see {@link clientName} */
+    #stuckKey({ total, oldest }, severity, client) {
         const outcome = lastOutcome(oldest);
         const isPaused = oldest.state === "paused";
-        // A message that a consumer holds, or has only returned, may be healthy. The Overview proposes its skip when that is due.
-        const offersSkip = oldest.sequence !== null && !oldest.holder && (isPaused || oldest.state === "retrying");
+        const verb = !oldest.holder && { paused: "Resume", retrying: "Retry" }[oldest.state];
         return banner(
             severity,
             "stuck",
             ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
-            oldest.holder && ["Its consumer ", unbroken(oldest.holder), " has not acknowledged its message. "],
+            oldest.holder && [client ? "The client " : "Its consumer ", unbroken(client || oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
-            offersSkip && "A skip lets the key continue. Only a dead-letter exchange keeps a copy of the message, so set one first.",
+            verb && `${verb} the key once you have fixed the cause. `,
             oldest.holder && ["The ", h("a", { href: href("overview") }, "Overview"), " has the next step. "],
             oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
-            help("stuck key", "parked key", "skip"),
+            help("stuck key", "parked key"),
             buttonRow(
-                connection && dangerButton("Close its connection…", () => this.#close(connection)),
-                offersSkip && dangerButton("Skip its message…", () => actions.skip(oldest)),
-                isPaused && act("Resume the key", "resume"),
-                oldest.state === "retrying" && act("Retry it now", "retry"),
+                verb && button(`${verb} the key`, () => this.#stuck.actions.onOne(verb.toLowerCase(), { hex: oldest.hex })),
                 total > 1 && button(`Show all ${counted(total, "stuck key")}`, () => this.#stuck.reveal()),
             ),
         );
     }
 
-    #remedies(queue, { verdict, longest_lines: lines, connection }, rings) {
-        const pause = button("Pause the queue…", () => pauseAfterAsking(this.#view, queue.vhost, queue.name));
-        if (OF_ONE_CONSUMER.includes(verdict.kind)) {
-            return [connection && dangerButton("Close its connection…", () => this.#close(connection))];
-        }
+    /** The advice begins with the late message's obstacle or the verdict's kind. Only then does it turn to a tenant. */
+    #firstStep(queue, verdict, tenants) {
+        const isPaused = tenants.some(row => row.tenant === verdict.limited_tenant && row.held_by === "pause");
+        const resumeTenant = isPaused && button("Resume the tenant", () => this.#tenants.resume(verdict.limited_tenant));
         switch (verdict.kind) {
-            case "hot_key":
-                return this.#keyButtons(lines.find(line => line.bucket === verdict.bucket));
-            case "outage":
-            case "frequent_failures":
-                return [button("Retry all keys now…", () => this.#stuck.actions.onAll("retry")), pause];
             case "dropping":
             case "dead_lettering":
-                return [pause];
-            case "no_consumers":
-                return this.#backlogButtons(queue, rings);
+                return button("Pause the queue…", () => pauseAfterAsking(this.#view, queue.vhost, queue.name));
             case "backing_off":
-                return [button("Resume the queue", () => this.#resume(queue))];
+                return button("Resume the queue", () => this.#resume(queue));
             case "limited":
-                return [this.#view.has("administrator", "policymaker") && link("Change its policy", "policies")];
+                return verdict.late_message?.waits_for !== "order" && this.#view.has("administrator", "policymaker") && link("Change its policy", "policies");
+            case "behind":
+                return verdict.late_message?.waits_for === "tenant" && resumeTenant;
+            case "keeps_up":
+                return tenants.some(row => row.tenant === verdict.failing_tenant)
+                    ? button("Limit the tenant…", () => this.#tenants.manage(verdict.failing_tenant, "rate"))
+                    : resumeTenant;
             default:
-                return [];
+                return false;
         }
-    }
-
-    /** The line's `hex` is missing if the user may not read the queue. */
-    #keyButtons(line) {
-        if (typeof line?.hex !== "string") {
-            return [];
-        }
-        const { actions } = this.#stuck;
-        const pause = async () => {
-            const time = await askForPause("key", ["The messages of ", shownKey(line), " wait, and the other keys continue."]);
-            if (time) {
-                await actions.onOne("pause", { hex: line.hex, ...time });
-            }
-        };
-        const purge = () => purgeAfterPreview(this.#view, actions.path(), { hex: line.hex }, ["the key ", shownKey(line)], this.#result);
-        return [button("Pause the key…", pause), dangerButton("Purge the key…", purge)];
-    }
-
-    #tenantButtons(verdict, listed) {
-        const names = [verdict?.failing_tenant, verdict?.flooding_tenant ?? verdict?.occupying_tenant, verdict?.limited_tenant];
-        const [failing, flooding, limited] = names.map(name => listed.find(row => row.tenant === name));
-        const tenants = this.#tenants;
-        if (failing) {
-            return [button("Limit the tenant…", () => tenants.manage(failing.tenant, "rate"))];
-        } else if (flooding) {
-            return [
-                button("Limit the tenant…", () => tenants.manage(flooding.tenant, "max_unacked")),
-                button("Pause the tenant…", () => tenants.pauseAfterAsking(flooding.tenant)),
-                dangerButton("Purge its messages…", () => tenants.purge(flooding.tenant, this.#result)),
-            ];
-        } else if (["pause", "back_off"].includes(limited?.held_by)) {
-            return [button("Resume the tenant", () => tenants.resume(limited.tenant))];
-        }
-        return limited ? [button("Manage the tenant…", () => tenants.manage(limited.tenant))] : [];
-    }
-
-    #backlogButtons(queue, rings) {
-        return [
-            ...rings.map(ring => button(`Retire from ${ring.exchange}…`, () => retire(this.#view, ring, queue.name))),
-            button("Move the messages…", () => this.#menu.reveal("move")),
-            dangerButton("Discard the messages…", () => this.#menu.reveal("purge")),
-        ];
     }
 
     async #resume(queue) {
         await this.#view.send("PUT", ["queues", queue.vhost, queue.name, "resume"], {});
         notice("The queue is resumed.");
         await this.#view.refresh();
-    }
-
-    async #close(connection) {
-        const told = h("p", null, "All its consumers are cancelled, and their unacknowledged messages return to their queues. The client may reconnect, but one that hangs needs a restart.");
-        if (await confirm({ title: `Close ${connection}?`, told, button: "Close the connection", kind: "danger" })) {
-            await this.#view.send("DELETE", ["connections", connection], { headers: { "x-reason": "Closed via management UI" } });
-            notice(`Connection ${connection} closed.`);
-            await this.#view.refresh();
-        }
     }
 }

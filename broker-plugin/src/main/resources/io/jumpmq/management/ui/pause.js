@@ -23,17 +23,11 @@ async function send(view, vhost, name, verb, body) {
     await view.refresh();
 }
 
-/** Asks for the duration of a pause. Resolves to it in the API's format, or to null if the user cancels. */
-export async function askForPause(noun, effect) {
-    const time = durationField("Pause for");
-    const told = [h("p", null, effect), time.element];
-    return (await confirm({ title: `Pause the ${noun}?`, told, button: "Pause" })) ? time.value() : null;
-}
-
 export async function pauseAfterAsking(view, vhost, name) {
-    const time = await askForPause("queue", EFFECT);
-    if (time) {
-        await send(view, vhost, name, "pause", time);
+    const time = durationField("Pause for");
+    const told = [h("p", null, EFFECT), time.element];
+    if (await confirm({ title: "Pause the queue?", told, button: "Pause" })) {
+        await send(view, vhost, name, "pause", time.value());
     }
 }
 

@@ -5,7 +5,7 @@ import { count, dateTime, duration } from "./format.js";
 import { helpFor } from "./help.js";
 import { actionButton, badge, card, confirm, field, notice, shortTable, textInput, unbroken } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
-import { moveLateMessages, retire } from "./ring-retirements.js";
+import { moveLateMessages } from "./ring-retirements.js";
 import { exchangeHref, href } from "./routes.js";
 import { problemBadge, problemName } from "./states.js";
 import { KeyActions } from "./stuck-actions.js";
@@ -39,30 +39,24 @@ async function limitTenant(view, row, rule) {
     }
 }
 
-/** The button that carries out a row's next step, if the broker can do that. */
+/** The button that carries out the first step of a row's advice, if the broker can do that. A later step gets no button. */
 function remedy(view, row) {
     const hasTenant = row.tenant !== undefined;
     switch (row.kind) {
-        case "abandoned":
-            return actionButton("Retire the queue…", async () => retire(view, await ringOf(view, row), row.name));
         case "stranded":
             return actionButton("Drain the queue…", async () => moveLateMessages(view, await ringOf(view, row), row.name));
         case "flood":
             return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "max_unacked"));
         case "tenant_failing":
             return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "rate"));
-        case "behind":
         case "hanging":
-        case "limited":
-        case "recovering":
-            return row.skip !== undefined && actionButton("Skip the running message…", () => new KeyActions(view, row.vhost, row.name, () => {}).skip(row.skip));
+            return row.skip !== undefined && !row.may_be_healthy && actionButton("Skip the running message…", () => new KeyActions(view, row.vhost, row.name, () => {}).skip(row.skip));
         case "dropping":
         case "dead_lettering":
             return actionButton("Pause the queue…", () => pauseAfterAsking(view, row.vhost, row.name));
         case "backing_off":
         case "paused":
             return actionButton("Resume the queue", () => send(view, "PUT", [...queuePath(row), "resume"], undefined, "The queue is resumed."));
-        case "tenant_backing_off":
         case "tenant_paused": {
             const path = [...queuePath(row), "tenants", "resume"];
             return hasTenant && actionButton("Resume the tenant", () => send(view, "POST", path, { tenant: row.tenant }, "The tenant is resumed."));

@@ -221,7 +221,7 @@ export function queuePage(view) {
             purge: { title: "Purge or delete this queue", content: [purgeForm(view, vhost, name), deleteForm(view, vhost, name)] },
         },
     });
-    const incident = new Incident(view, { stuck, tenants, menu });
+    const incident = new Incident(view, { stuck, tenants });
     const paused = h("div", { class: "banners" });
     incident.element.hidden = true;
     view.title(name, summary);

@@ -12,7 +12,7 @@ import { problemBadge } from "./states.js";
 const pathOf = ring => ["rings", ring.vhost, ring.exchange];
 
 /** Retires a queue of a ring, if the user agrees after a preview. */
-export async function retire(view, ring, queue) {
+async function retire(view, ring, queue) {
     const preview = await view.send("POST", [...pathOf(ring), "preview"], { body: { weights: { [queue]: 0 } } });
     const otherShare = preview.flows_omitted
         ? preview.moved - preview.destinations.find(d => d.destination === queue).share_before

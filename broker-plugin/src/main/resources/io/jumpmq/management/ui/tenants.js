@@ -6,7 +6,7 @@ import { count, counted, duration, rate } from "./format.js";
 import { help } from "./help.js";
 import { purgeAfterPreview } from "./key-backlog.js";
 import { actionButton as button, badge, card, dangerButton, field, folded, form, notice, shortTable, textInput, unbroken } from "./parts.js";
-import { askForPause, durationField } from "./pause.js";
+import { durationField } from "./pause.js";
 import { problemBadge } from "./states.js";
 
 const MOST_ROWS = 100;
@@ -126,13 +126,6 @@ export class Tenants {
         new Map(inputs).get(rule).focus();
     }
 
-    async pauseAfterAsking(tenant) {
-        const time = await askForPause("tenant", "Its messages wait, and the other tenants continue.");
-        if (time) {
-            await this.#pause(tenant, time);
-        }
-    }
-
     #pause(tenant, time) {
         return this.#send("POST", "pause", { tenant, ...time }, "Tenant paused.");
     }
@@ -141,8 +134,8 @@ export class Tenants {
         return this.#send("POST", "resume", { tenant }, "Tenant resumed.");
     }
 
-    purge(tenant, result = this.#result) {
-        return purgeAfterPreview(this.#view, this.#path, { tenant }, ["the tenant ", shownTenant(tenant)], result);
+    purge(tenant) {
+        return purgeAfterPreview(this.#view, this.#path, { tenant }, ["the tenant ", shownTenant(tenant)], this.#result);
     }
 
     async #send(method, verb, body, done) {

@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClientLookup {
     private static final String PART = "clients of a queue";
 
-    /** A client's name is repeated for each of its deliveries, so it is cut to this many characters. */
-    private static final int MAX_NAME_LENGTH = 255;
-
     private final ScatterGather gathering;
     private final Statistics statistics;
 
@@ -72,13 +69,9 @@ public final class ClientLookup {
     }
 
     private static Map<String, @Nullable Object> identity(ConnectionInfo connection) {
-        String name = connection.clientName();
-        if (name != null && name.codePointCount(0, name.length()) > MAX_NAME_LENGTH) {
-            name = name.substring(0, name.offsetByCodePoints(0, MAX_NAME_LENGTH));
-        }
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put(QueueClients.CONNECTION, connection.name());
-        map.put(QueueClients.CLIENT_NAME, name);
+        map.put(QueueClients.CLIENT_NAME, ConnectionInfo.shortClientName(connection.clientProperties()));
         map.put(QueueClients.PEER_ADDRESS, connection.socket().peerAddress());
         return map;
     }

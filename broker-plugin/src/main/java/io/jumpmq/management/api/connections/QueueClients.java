@@ -58,6 +58,14 @@ public final class QueueClients {
         copy(clientOf(tag, member.get("id")), member);
     }
 
+    /** The connection of a member's active consumer, or of its only one; empty if that is unknown. */
+    public Map<String, @Nullable Object> ofMember(String member) {
+        return best(byTag.values().stream()
+                .flatMap(List::stream)
+                .filter(one -> member.equals(one.member))
+                .toList());
+    }
+
     /**
      * Adds a delivery's connection, with the age and the extension that it knows. If the delivery was still in flight, or
      * has been settled since the queue listed it, it adds that of its consumer.
@@ -83,6 +91,10 @@ public final class QueueClients {
                 .stream()
                         .filter(one -> member == null || one.member == null || member.equals(one.member))
                         .toList();
+        return best(fitting);
+    }
+
+    private static Map<String, @Nullable Object> best(List<Consumer> fitting) {
         List<Consumer> best =
                 fitting.size() > 1 ? fitting.stream().filter(Consumer::isActive).toList() : fitting;
         return best.size() == 1 ? best.get(0).client : new HashMap<>();

@@ -140,7 +140,9 @@ public final class ProblemHistory {
         if (known != null) {
             current.put(now.subject, known.join(now));
         } else if (current.size() < MAX_PROBLEMS) {
-            current.put(now.subject, absorb(ended, now, one -> now.touches(one) || one.isContinuedBy(now.subject, now.endedAt)));
+            current.put(
+                    now.subject,
+                    absorb(ended, now, one -> now.touches(one) || one.isContinuedBy(now.subject, now.endedAt)));
         }
     }
 

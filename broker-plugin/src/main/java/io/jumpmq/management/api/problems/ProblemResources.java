@@ -96,7 +96,7 @@ public final class ProblemResources {
             recorder.follow(list);
         }
         Map<String, Object> document = new LinkedHashMap<>();
-        document.put("problems", forUser(call, list.rows(), HangConnections.wouldWait(list)));
+        document.put("problems", forUser(call, list.rows(), RowConnections.wouldWait(list)));
         document.put("omitted", list.omitted());
         document.put("unanswered_nodes", list.unanswered());
         if (!call.isMonitor()) {
@@ -117,7 +117,7 @@ public final class ProblemResources {
     /** See {@link RowsForUser}. */
     public List<Map<String, @Nullable Object>> forUser(
             Call call, List<Map<String, @Nullable Object>> rows, boolean wouldWait) {
-        HangConnections connections = new HangConnections(node, clients, call, wouldWait);
+        RowConnections connections = new RowConnections(node, clients, call, wouldWait);
         return rows.stream()
                 .map(connections::addTo)
                 .map(row -> StepPermissions.addTo(row, call))
@@ -242,7 +242,7 @@ public final class ProblemResources {
         if ("terminated".equals(shovel.get("state"))) {
             rows.add(problem.is(ProblemKind.SHOVEL_STOPPED, ageMillis, "The shovel has stopped: " + cause)
                     .next(
-                            "Remove that cause, and restart the shovel.",
+                            "Restart the shovel once you have removed that cause.",
                             new NextCommand("ctl restart_shovel", vhost, name).needing(Needs.VHOST_ACCESS)));
         } else if ("flow".equals(shovel.get("state")) && ageMillis >= Problem.WAIT_MILLIS) {
             rows.add(problem.is(ProblemKind.SHOVEL_WAITING, ageMillis, "The shovel waits: " + cause)

@@ -36,7 +36,9 @@ final class RefusalProblems {
         RefusedRequests.Kind kind = refusals.kind();
         String cause = "'" + node + "' has refused " + Problem.counted(refusals.count(), "request")
                 + " to amq.delivery from the user '" + kind.requester().user() + "': "
-                + kind.result().cause() + ". The last came on the connection " + refusals.connection() + ".";
+                + kind.result().cause() + ". The last came"
+                + (refusals.clientName() == null ? "" : " from the client '" + refusals.clientName() + "',")
+                + " on the connection " + refusals.connection() + ".";
         return new Problem("vhost", kind.requester().vhost(), kind.requester().vhost())
                 .is(ProblemKind.REQUESTS_REFUSED, nowMillis - refusals.sinceMillis(), cause)
                 .next(

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface RowsForUser {
     /**
-     * Adds the connection of a hang, and whether the request's user may take each step.
+     * Adds the connection of a hang or a member, and whether the request's user may take each step.
      *
      * @param wouldWait whether a further question to the nodes could wait for one that is silent
      */

@@ -47,7 +47,7 @@ record GiveUpDocument(GiveUps giveUps, QueueSettings settings) implements Explan
     @Override
     public String advice() {
         return VerdictDocument.sentences(
-                "Check the consumers and the service behind them, and pause the queue while they fail.",
+                "Pause the queue while its consumers fail, and check them and the service behind them.",
                 retryAdvice(),
                 outageAdvice(),
                 deadLetterAdvice());

@@ -23,6 +23,12 @@ public final class Problem {
     /** The field with the message that the advice proposes to skip. Only users who may skip it get the field. */
     public static final String SKIP = "skip";
 
+    /** The field that is true if the advice first offers an explanation by which the message in {@link #SKIP} is healthy. */
+    static final String MAY_BE_HEALTHY = "may_be_healthy";
+
+    /** The field with the id of the elastic queue's member that the cause names. */
+    public static final String MEMBER = "member";
+
     private static final List<String> SEVERITIES =
             List.of(Severity.CRITICAL.text(), Severity.WARNING.text(), Severity.INFO.text());
 

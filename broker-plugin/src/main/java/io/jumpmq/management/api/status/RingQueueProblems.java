@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * has one consumer, so no advice adds one.
  */
 public final class RingQueueProblems {
-    /** The field with the sequence of a message that hangs, by which {@code HangConnections} finds its holder. */
+    /** The field with the sequence of a message that hangs, by which {@code RowConnections} finds its holder. */
     public static final String SEQUENCE = "sequence";
 
     private static final String RESTART =

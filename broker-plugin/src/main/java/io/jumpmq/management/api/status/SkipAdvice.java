@@ -56,6 +56,7 @@ final class SkipAdvice {
                 .with("--sequence", sequence)
                 .needing(Needs.CHANGE_QUEUE);
         return problem.with(Problem.SKIP, Map.of("hex", hex, "sequence", sequence))
+                .with(Problem.MAY_BE_HEALTHY, !innocent.isEmpty())
                 .next(advice, text == null ? skip.with("--hex") : skip);
     }
 

@@ -39,6 +39,8 @@ public final class TenantDocuments {
     static final String FAILURE_ADVICE =
             "If the service behind the consumers limits this tenant, give it that limit as its rate, or let the consumers back off.";
 
+    static final String PAUSE_ADVICE = "Resume the tenant when the maintenance is over.";
+
     /** Control and format characters, which could break or reorder a sentence. */
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
@@ -110,6 +112,9 @@ public final class TenantDocuments {
         }
         if (limited != null) {
             append(document, "summary", sentence(limited, showsNames));
+            if (limited.hold() == Hold.PAUSE && verdict.kind() == Verdict.Kind.KEEPS_UP) {
+                append(document, "advice", PAUSE_ADVICE);
+            }
         }
         if (flooding != null || limited != null) {
             append(document, "advice", "'jumpmq queues tenants' lists the tenants' backlogs.");

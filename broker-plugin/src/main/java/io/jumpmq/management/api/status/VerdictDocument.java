@@ -44,6 +44,7 @@ public final class VerdictDocument {
     static final String BACKS_OFF = "The queue backs off at a consumer's request.";
     static final String BACK_OFF_ADVICE =
             "Deliveries resume by themselves, and start gradually; more consumers would not help.";
+    static final String QUEUE_BACK_OFF_ADVICE = BACK_OFF_ADVICE + " To end the wait now, resume the queue.";
 
     private static final String UNORDERED_ADVICE =
             "If the messages need no order, give each a message_id, and change the queue to x-hash-property=message_id, without an x-hash-header.";
@@ -51,6 +52,8 @@ public final class VerdictDocument {
     private static final String TENANTS_ADVICE =
             " If one customer's messages delay all others, let them take turns: add"
                     + " x-tenant-header or x-tenant-word with 'jumpmq queues change'.";
+
+    private static final String TAG = " (consumer tag '";
 
     private VerdictDocument() {}
 
@@ -164,28 +167,41 @@ public final class VerdictDocument {
                         .filter(member -> member.id().equals(verdict.member()) && !member.named())
                         .flatMap(member -> member.consumerTags().stream())
                         .findFirst()
-                        .map(tag -> " (consumer tag '" + tag + "')")
+                        .map(tag -> TAG + tag + "')")
                         .orElse("");
     }
 
-    /** Adds the connection to the member that a verdict's summary names. It is the last name there, after any key. */
+    /** Adds the connection to the member that a verdict's summary names. */
     public static void nameConnection(
             Map<String, @Nullable Object> verdict, List<Map<String, @Nullable Object>> members) {
-        String summary = String.valueOf(verdict.get("summary"));
-        String mention = "ember '" + verdict.get("member") + "'";
-        int start = summary.lastIndexOf(mention);
         for (Map<String, @Nullable Object> member : members) {
-            Object address = member.get(QueueClients.PEER_ADDRESS);
-            if (start >= 0 && address != null && Objects.equals(member.get("id"), verdict.get("member"))) {
-                Object name = member.get(QueueClients.CLIENT_NAME);
-                String connection = (name == null ? "" : " on connection '" + name + "'") + " from " + address;
-                verdict.put(
-                        "summary",
-                        new StringBuilder(summary)
-                                .insert(start + mention.length(), connection)
-                                .toString());
+            if (member.get("id") instanceof String id && id.equals(verdict.get("member"))) {
+                verdict.put("summary", withConnection(String.valueOf(verdict.get("summary")), id, member));
             }
         }
+    }
+
+    /**
+     * Adds a member's connection to the last mention of that member, which follows any key. The name that the client has given
+     * its connection comes first, because an operator knows the worker by it.
+     *
+     * @param client has the fields of {@link QueueClients}, unless the connection is unknown
+     */
+    public static String withConnection(String text, String member, Map<String, @Nullable Object> client) {
+        String mention = "ember '" + member + "'";
+        int start = text.lastIndexOf(mention) - 1;
+        Object address = client.get(QueueClients.PEER_ADDRESS);
+        if (start < 0 || address == null) {
+            return text;
+        }
+        int end = start + 1 + mention.length();
+        if (!(client.get(QueueClients.CLIENT_NAME) instanceof String name)) {
+            return text.substring(0, end) + " from " + address + text.substring(end);
+        }
+        String rest = text.substring(end);
+        return text.substring(0, start) + (text.charAt(start) == 'M' ? "Client '" : "client '")
+                + TenantDocuments.printable(name + "' (member '" + member) + "' from " + address
+                + (rest.startsWith(TAG) ? ", " + rest.substring(" (".length()) : ")" + rest);
     }
 
     /**
@@ -278,7 +294,7 @@ public final class VerdictDocument {
             case PAUSED -> "Publishing continues.";
             case OUTAGE -> "Check the service behind the consumers; more consumers would not help.";
             case LIMITED -> "To deliver faster, raise its delivery-rate or max-unacked.";
-            case BACKING_OFF -> BACK_OFF_ADVICE;
+            case BACKING_OFF -> QUEUE_BACK_OFF_ADVICE;
             case RECOVERING -> "Wait for the consumers to clear the backlog.";
         };
     }

@@ -82,6 +82,7 @@ class QueueProblemsTest {
             declareQueue(
                     type + "-lettering",
                     Map.of("x-queue-type", type, "x-dead-letter-exchange", "", "x-expected-wait", 1));
+            declareQueue(type + "-unstated", Map.of("x-queue-type", type, "x-dead-letter-exchange", ""));
         }
         node.pause(node.loops().get(0), true); // The queues then end neither a wait nor a retirement.
         for (String type : List.of("classic", "elastic")) {
@@ -209,7 +210,9 @@ class QueueProblemsTest {
             String[] parts = fact.split("=", 2);
             facts.put(parts[0], parts[parts.length - 1]);
         }
-        String role = is("retiring") ? "-retiring" : is("ring-wait") ? "-waiting" : is("lettering") ? "-lettering" : "";
+        String role = is("retiring")
+                ? "-retiring"
+                : is("ring-wait") ? "-waiting" : is("lettering") ? "-lettering" : is("unstated") ? "-unstated" : "";
         QueueRecord queue = node.vhost().requireQueue((is("verdict") ? "elastic" : "classic") + role);
         QueueLeader leader = (QueueLeader) queue.port();
         replaceStatistics(leader);
@@ -280,6 +283,15 @@ class QueueProblemsTest {
                         .doesNotContainIgnoringCase("skip", "purge");
             }
         }
+    }
+
+    @Test
+    void aSkipThatFollowsTheAdviceToStateTheWaitIsMarked() {
+        Map<String, Object> row = documents("hang unstated again=k").get(0);
+
+        assertThat((String) row.get("advice")).startsWith("A healthy consumer may hold");
+        assertThat(row).containsKey("skip").containsEntry("may_be_healthy", true);
+        assertThat(documents("hang lettering again=k").get(0)).containsEntry("may_be_healthy", false);
     }
 
     @Test

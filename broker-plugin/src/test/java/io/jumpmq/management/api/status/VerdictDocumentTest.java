@@ -53,7 +53,19 @@ class VerdictDocumentTest {
                         Map.of("id", "w", "client_name", "billing", "peer_address", "10.0.0.1:1"),
                         Map.of("id", "other", "peer_address", "10.0.0.2:2")));
         assertThat(verdict.get("summary"))
-                .isEqualTo("The key 'member 'w'' is too hot for member 'w' on connection 'billing' from 10.0.0.1:1.");
+                .isEqualTo("The key 'member 'w'' is too hot for client 'billing' (member 'w' from 10.0.0.1:1).");
+    }
+
+    @Test
+    void theClientsNameComesBeforeTheMemberAndItsConsumerTag() {
+        String summary = (String) summary(Kind.SLOW_MEMBER, "amq.member-1");
+
+        assertThat(VerdictDocument.withConnection(
+                        summary, "amq.member-1", Map.of("client_name", "bill\ning", "peer_address", "10.0.0.1:1")))
+                .isEqualTo("Client 'bill\uFFFDing' (member 'amq.member-1' from 10.0.0.1:1, consumer tag 'second')"
+                        + " is too slow for its keys.");
+        assertThat(VerdictDocument.withConnection(summary, "amq.member-1", Map.of("peer_address", "10.0.0.1:1")))
+                .startsWith("Member 'amq.member-1' from 10.0.0.1:1 (consumer tag 'second')");
     }
 
     @Test

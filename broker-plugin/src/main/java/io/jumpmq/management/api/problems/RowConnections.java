@@ -5,9 +5,11 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.Sequences;
 import io.jumpmq.management.api.connections.ClientLookup;
 import io.jumpmq.management.api.connections.QueueClients;
+import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.RingQueueProblems;
 import io.jumpmq.management.api.status.TenantDocuments;
+import io.jumpmq.management.api.status.VerdictDocument;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
@@ -17,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the connection that holds a hung message to its row, because the queue's leader does not know it. It serves one request. */
-final class HangConnections {
+/** Adds the connection to a row about a hung message or a member, because the queue's leader does not know it. It serves one request. */
+final class RowConnections {
     /** Each row needs the answers of all nodes and routers. The rows that are left after this time get no connection. */
     private static final long BUDGET_MILLIS = 500;
 
@@ -27,7 +29,7 @@ final class HangConnections {
     private final Call call;
     private final long endMillis;
 
-    HangConnections(Node node, ClientLookup clients, Call call, boolean wouldWait) {
+    RowConnections(Node node, ClientLookup clients, Call call, boolean wouldWait) {
         this.node = node;
         this.clients = clients;
         this.call = call;
@@ -43,31 +45,47 @@ final class HangConnections {
     }
 
     Map<String, @Nullable Object> addTo(Map<String, @Nullable Object> row) {
-        if (!(row.get(RingQueueProblems.SEQUENCE) instanceof String sequence)
-                || node.clock().nowMillis() > endMillis) {
-            return row;
-        }
         VirtualHost vhost = node.broker().catalog().vhost(String.valueOf(row.get("vhost")));
         QueueRecord queue = vhost == null ? null : vhost.queue(String.valueOf(row.get("name")));
-        if (queue == null) {
+        if (queue == null || node.clock().nowMillis() > endMillis) {
             return row;
         }
-        long position = Sequences.position(queue, Long.parseLong(sequence));
-        Map<String, @Nullable Object> holder = new HashMap<>();
         try {
-            clients.find(about(queue), List.of(position)).addToDelivery(holder, position);
+            if (row.get(RingQueueProblems.SEQUENCE) instanceof String sequence) {
+                return withHolder(row, queue, Sequences.position(queue, Long.parseLong(sequence)));
+            }
+            return row.get(Problem.MEMBER) instanceof String member ? withMember(row, queue, member) : row;
         } catch (HttpError e) {
             return row; // The queue has just been deleted, or a loop is stuck. The list must appear anyway.
         }
-        if (!(holder.get(QueueClients.CONNECTION) instanceof String connection)) {
-            return row;
-        }
+    }
+
+    private Map<String, @Nullable Object> withHolder(
+            Map<String, @Nullable Object> row, QueueRecord queue, long position) {
+        Map<String, @Nullable Object> holder = new HashMap<>();
+        clients.find(about(queue), List.of(position)).addToDelivery(holder, position);
         String client = holder.get(QueueClients.CLIENT_NAME) instanceof String name
                 ? " The client is '" + name + "', on the connection "
                 : " The connection is ";
+        return completed(row, holder, row.get("cause") + client + holder.get(QueueClients.CONNECTION) + ".");
+    }
+
+    private Map<String, @Nullable Object> withMember(
+            Map<String, @Nullable Object> row, QueueRecord queue, String member) {
+        Map<String, @Nullable Object> client =
+                clients.find(about(queue), List.of()).ofMember(member);
+        return completed(row, client, VerdictDocument.withConnection(String.valueOf(row.get("cause")), member, client));
+    }
+
+    /** The row with the client's connection and a new cause, unless that connection is unknown. */
+    private static Map<String, @Nullable Object> completed(
+            Map<String, @Nullable Object> row, Map<String, @Nullable Object> client, String cause) {
+        if (!(client.get(QueueClients.CONNECTION) instanceof String connection)) {
+            return row;
+        }
         Map<String, @Nullable Object> completed = new LinkedHashMap<>(row);
         completed.put(QueueClients.CONNECTION, connection);
-        completed.put("cause", row.get("cause") + TenantDocuments.printable(client + connection + "."));
+        completed.put("cause", TenantDocuments.printable(cause));
         return completed;
     }
 
