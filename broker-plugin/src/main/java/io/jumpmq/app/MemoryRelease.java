@@ -59,9 +59,12 @@ final class MemoryRelease {
      */
     private static final long COMPACTION_LOOK_MILLIS = 1_500;
 
+    /** How often {@link #compact} checks for new messages, whose clients would otherwise wait in one pause after another. */
+    private static final long LOAD_LOOK_MILLIS = 50;
+
     /**
-     * The least change in the old generation's size that {@link #compact} takes seriously: a decrease as progress, and
-     * an increase as new load.
+     * The least change that {@link #compact} takes seriously: a decrease of the old generation as progress, and an
+     * increase of it, or of the memory that messages use, as new load.
      */
     private static final long NOTABLE_BYTES = 2 << 20;
 
@@ -238,19 +241,34 @@ final class MemoryRelease {
     /**
      * Compacts G1's old generation. A concurrent collection frees only the regions without live objects. G1 compacts
      * the others during later young collections, which an idle node never has, so this method enables periodic
-     * collections for as long as they free memory. Returns false if the old generation has grown instead.
+     * collections for as long as they free memory. Returns false if new load has arrived instead.
      */
     private static synchronized boolean compact(LongSupplier heldBytes) throws InterruptedException {
         String interval = option(PERIODIC_MILLIS);
         options().setVMOption(PERIODIC_MILLIS, "20");
+        boolean isQuiet;
         long freed;
         do {
             long before = Heap.now(heldBytes).oldBytes;
-            Thread.sleep(COMPACTION_LOOK_MILLIS);
+            isQuiet = staysQuiet(heldBytes, COMPACTION_LOOK_MILLIS);
             freed = before - Heap.now(heldBytes).oldBytes;
-        } while (freed >= NOTABLE_BYTES);
+        } while (isQuiet && freed >= NOTABLE_BYTES);
         options().setVMOption(PERIODIC_MILLIS, interval);
-        return freed > -NOTABLE_BYTES;
+        return isQuiet && freed > -NOTABLE_BYTES;
+    }
+
+    /** Waits for this long and returns true, or returns false as soon as messages use notably more memory. */
+    static boolean staysQuiet(LongSupplier heldBytes, long millis) throws InterruptedException {
+        long leastBytes = heldBytes.getAsLong();
+        for (long waited = 0; waited < millis; waited += LOAD_LOOK_MILLIS) {
+            Thread.sleep(LOAD_LOOK_MILLIS);
+            long bytes = heldBytes.getAsLong();
+            if (bytes - leastBytes >= NOTABLE_BYTES) {
+                return false;
+            }
+            leastBytes = Math.min(leastBytes, bytes);
+        }
+        return true;
     }
 
     /** Collects the whole heap, and resizes it so that its free part is within these bounds. */

@@ -8,6 +8,8 @@ import io.jumpmq.app.MemoryRelease.Collector;
 import io.jumpmq.app.MemoryRelease.Heap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.PrimitiveIterator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class MemoryReleaseTest {
@@ -145,6 +147,20 @@ class MemoryReleaseTest {
     @Test
     void nothingShrinksWhileABurstGoesOn() {
         assertEquals(List.of(), releases(GROWN, 100, 40, 60, 100, 50));
+    }
+
+    @Test
+    void aCompactionEndsAsSoonAsNewMessagesArrive() throws InterruptedException {
+        PrimitiveIterator.OfLong heldBytes = LongStream.of(9 * MIB, 0, 2 * MIB).iterator();
+
+        assertFalse(MemoryRelease.staysQuiet(heldBytes::nextLong, Long.MAX_VALUE));
+    }
+
+    @Test
+    void aCompactionGoesOnBesideAFewMessages() throws InterruptedException {
+        PrimitiveIterator.OfLong heldBytes = LongStream.of(9 * MIB, 10 * MIB).iterator();
+
+        assertTrue(MemoryRelease.staysQuiet(heldBytes::nextLong, 1));
     }
 
     @Test
