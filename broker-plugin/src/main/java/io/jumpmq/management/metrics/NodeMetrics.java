@@ -111,10 +111,6 @@ final class NodeMetrics {
         families.counter("queues_declared", "Queues declared", events.of(NodeCounters.Event.QUEUE_DECLARED));
         families.counter("queues_created", "Queues created", events.of(NodeCounters.Event.QUEUE_CREATED));
         families.counter("queues_deleted", "Queues deleted", events.of(NodeCounters.Event.QUEUE_DELETED));
-        families.counter(
-                "consumer_handovers",
-                "Hand-overs of a ring's queue from one worker to another, by spread-consumers",
-                events.of(NodeCounters.Event.CONSUMER_HAND_OVER));
         logins(families, AMQP, NodeCounters.Event.AMQP_LOGIN, NodeCounters.Event.AMQP_LOGIN_REFUSED);
         logins(families, "http", NodeCounters.Event.HTTP_LOGIN, NodeCounters.Event.HTTP_LOGIN_REFUSED);
     }
@@ -131,12 +127,16 @@ final class NodeMetrics {
         families.counter("auth_attempts_failed", "Failed logins", events.of(refused), "protocol", protocol);
     }
 
-    /** Adds JumpMQ's own families for loops, memory and consumer timeouts. */
+    /** Adds JumpMQ's own families for loops, memory, consumer timeouts and hand-overs. */
     void addOwnTo(MetricFamilies families) {
         families.counter(
                 "consumers_timed_out",
                 "Consumer acknowledgement timeouts",
                 node.broker().counters().events().of(NodeCounters.Event.CONSUMER_TIMED_OUT));
+        families.counter(
+                "ring_handovers",
+                "Queues that spread-consumers has handed over from one worker to another",
+                node.broker().counters().events().of(NodeCounters.Event.CONSUMER_HAND_OVER));
         for (Loop loop : node.broker().loops()) {
             String[] labels = {"loop", Integer.toString(loop.index())};
             families.gauge(
