@@ -1821,6 +1821,25 @@ const scenarios = {
     await window.close();
   },
 
+  async workers(browser) {
+    const window = await openAt(browser, {}, 'rings', '/', 'orders');
+    const {page} = window;
+    const card = page.getByRole('region', {name: 'Workers'});
+    const row = name => card.locator('tbody tr', {hasText: name});
+    await row('<img src=x').getByText(/^100/).waitFor();
+    await row('<img src=x').getByRole('link', {name: 'q4', exact: true}).waitFor();
+    await row('second').getByText('all 4').waitFor();
+    await card.getByText("jumpmq ctl set_policy spread-orders '^orders$'").waitFor();
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({width, height: 900});
+      assert.deepStrictEqual(await page.evaluate(inaccessible), []);
+      await page.screenshot({path: path.join(shots, `workers-${width}.png`), fullPage: true});
+      assert.deepStrictEqual(await page.evaluate(clipped), []);
+    }
+    assert.strictEqual(await page.evaluate(() => window.hacked), undefined);
+    await window.close();
+  },
+
   async terms(browser) {
     await declareRing('orders', {q1: 1});
     const window = await openAt(browser, {width: 390, height: 667, hasTouch: true}, 'rings', '/', 'orders');

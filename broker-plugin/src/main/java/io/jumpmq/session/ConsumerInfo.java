@@ -19,6 +19,7 @@ public record ConsumerInfo(
         boolean noAck,
         boolean exclusive,
         int prefetch,
+        int priority,
         long timeoutMillis,
         boolean active,
         FieldTable arguments) {}

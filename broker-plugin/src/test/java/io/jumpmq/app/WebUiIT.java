@@ -393,6 +393,29 @@ class WebUiIT {
     }
 
     @Test
+    void listsTheWorkersOfARing() throws Exception {
+        try (JumpMq broker =
+                JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(broker.uri());
+            try (Connection first =
+                            factory.newConnection("<img src=x onerror=window.hacked=1>\u202e" + "w".repeat(300));
+                    Connection second = factory.newConnection("second")) {
+                for (Connection worker : List.of(first, second)) {
+                    Channel channel = worker.createChannel();
+                    channel.exchangeDeclare("orders", "x-consistent-hash");
+                    for (String queue : List.of("q1", "q2", "q3", "q4")) {
+                        channel.queueDeclare(queue, true, false, false, Map.of("x-single-active-consumer", true));
+                        channel.queueBind(queue, "orders", "1");
+                        channel.basicConsume(queue, (tag, got) -> {}, tag -> {});
+                    }
+                }
+                play("workers", broker);
+            }
+        }
+    }
+
+    @Test
     void explainsTermsByTouchAndByKeyboard() throws Exception {
         play("terms");
     }

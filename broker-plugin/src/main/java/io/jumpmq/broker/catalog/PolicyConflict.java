@@ -102,10 +102,11 @@ public record PolicyConflict(
         }
     }
 
-    /** The keys of the displaced policy that the applied one does not set. */
+    /** The keys of the displaced policy that the applied one does not set. A policy for exchanges leaves the queues their keys. */
     public List<String> lostKeys() {
         return displaced.definition().keySet().stream()
                 .filter(key -> !applied.definition().containsKey(key))
+                .filter(key -> applied.target() != Target.EXCHANGES || QueueSetting.ofPolicyKey(key) == null)
                 .toList();
     }
 

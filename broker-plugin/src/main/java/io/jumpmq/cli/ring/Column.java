@@ -9,28 +9,29 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** A column of an aligned table that has a row for each JSON document. */
-record Column(String title, boolean isNumeric, Function<JsonNode, String> cell) {
+/** A column of an aligned table that has a row for each JSON document or record. */
+record Column<T>(String title, boolean isNumeric, Function<T, String> cell) {
     static final String NONE = "-";
 
-    static Column name(String title, String field) {
-        return new Column(title, false, row -> printable(row.path(field).asText(NONE)));
+    static Column<JsonNode> name(String title, String field) {
+        return new Column<>(title, false, row -> printable(row.path(field).asText(NONE)));
     }
 
-    static Column number(String title, String field) {
-        return new Column(title, true, row -> row.path(field).asText());
+    static Column<JsonNode> number(String title, String field) {
+        return new Column<>(title, true, row -> row.path(field).asText());
     }
 
-    static Column share(String title, String field) {
-        return new Column(
+    static Column<JsonNode> share(String title, String field) {
+        return new Column<>(
                 title,
                 true,
                 row -> row.path(field).isNumber() ? percent(row.path(field).asDouble()) : NONE);
     }
 
-    static String table(JsonNode rows, Column... columns) {
+    @SafeVarargs
+    static <T> String table(Iterable<T> rows, Column<T>... columns) {
         List<StringBuilder> lines = new ArrayList<>();
-        for (Column column : columns) {
+        for (Column<T> column : columns) {
             List<String> cells = new ArrayList<>(List.of(column.title));
             rows.forEach(row -> cells.add(column.cell.apply(row)));
             int width = cells.stream().mapToInt(String::length).max().orElseThrow();

@@ -128,16 +128,16 @@ final class ElasticReport {
         return table(
                 members,
                 name("member", "id"),
-                new Column("state", false, ElasticReport::state),
+                new Column<>("state", false, ElasticReport::state),
                 number("weight", "weight"),
                 number("ready", "messages_ready"),
                 number("unsettled", "messages_unacknowledged"),
                 time("oldest", "oldest_milliseconds"),
                 share("load", "load"),
                 share("target", "target_load"),
-                isFree(queue) ? new Column("share", true, member -> NONE) : share("share", "share"),
+                isFree(queue) ? new Column<>("share", true, member -> NONE) : share("share", "share"),
                 bars(members, bar),
-                new Column(isConnected ? "connection" : "", false, ElasticReport::client));
+                new Column<>(isConnected ? "connection" : "", false, ElasticReport::client));
     }
 
     /** The name that a member's client has given its connection, and its address. */
@@ -172,8 +172,8 @@ final class ElasticReport {
         String table = table(
                 members,
                 name("member", "id"),
-                new Column("weight", true, one -> one.path("weight_before") + " → " + one.path("weight_after")),
-                new Column(
+                new Column<>("weight", true, one -> one.path("weight_before") + " → " + one.path("weight_after")),
+                new Column<>(
                         "share",
                         true,
                         one -> percent(one.path("share_before").asDouble()) + " → "
@@ -189,8 +189,8 @@ final class ElasticReport {
         return text.toString();
     }
 
-    private static Column time(String title, String field) {
-        return new Column(
+    private static Column<JsonNode> time(String title, String field) {
+        return new Column<>(
                 title,
                 true,
                 row -> row.path(field).isNumber()
@@ -198,12 +198,12 @@ final class ElasticReport {
                         : NONE);
     }
 
-    private static Column bars(JsonNode rows, String field) {
+    private static Column<JsonNode> bars(JsonNode rows, String field) {
         double max = rows.valueStream()
                 .mapToDouble(row -> row.path(field).asDouble())
                 .max()
                 .orElse(0);
-        return new Column(
+        return new Column<>(
                 "", false, row -> max == 0 ? "" : RingReport.bar(row.path(field).asDouble() / max));
     }
 

@@ -48,15 +48,15 @@ final class RingListCommand implements Callable<Integer> {
                                 Column.number("destinations", "destinations"),
                                 Column.number("buckets", "bucket_count"),
                                 Column.share("keys down", "down_share"),
-                                new Column(
+                                new Column<>(
                                         "ordered",
                                         false,
                                         ring -> ring.path("ordered").asBoolean() ? "yes" : "no"),
                                 Column.name("algorithm", "algorithm"),
                                 Column.number("epoch", "epoch"),
                                 Column.name("digest", "digest"),
-                                new Column("backlog", true, RingListCommand::backlog),
-                                new Column("worst problem", false, RingListCommand::worstProblem))
+                                new Column<>("backlog", true, RingListCommand::backlog),
+                                new Column<>("worst problem", false, RingListCommand::worstProblem))
                         + rings.valueStream().map(RetirementReport::abandoned).collect(Collectors.joining());
     }
 

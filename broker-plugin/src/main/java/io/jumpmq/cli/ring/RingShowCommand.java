@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Shows each destination's share of the keys, for an exchange or a ring file.",
             "For an exchange, also shows the node, state, backlog and consumers of each destination. It then shows the share of keys whose queues are down, and the waiting queues of an ordered ring."
-                    + " Message counts cover the whole cluster."
+                    + " Message counts cover the whole cluster.",
+            "If queues have a single active consumer, also lists the workers (connections) with their queues and shares."
         },
         mixinStandardHelpOptions = true)
 final class RingShowCommand implements Callable<Integer> {
@@ -72,7 +73,10 @@ final class RingShowCommand implements Callable<Integer> {
             health.addTo(json);
             console.print(Json.pretty(json));
         } else {
-            console.print(RingReport.show(title, ring, health) + health.waits() + health.traffic(observed));
+            console.print(RingReport.show(title, ring, health)
+                    + health.workers()
+                    + health.waits()
+                    + health.traffic(observed));
         }
     }
 }

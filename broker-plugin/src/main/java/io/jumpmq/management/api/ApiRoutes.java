@@ -111,7 +111,7 @@ public final class ApiRoutes {
         new GlobalParameterResources(node).addTo(routes);
         new FeatureFlagResources().addTo(routes.withoutQuorum());
         ProblemResources problems = new ProblemResources(node, gathering, clients, conditions, history, memory);
-        new RingResources(node, gathering, queues, pauses, problems::forUser).addTo(routes);
+        new RingResources(node, gathering, statistics, queues, pauses, problems::forUser).addTo(routes);
         new RingDrainResources(node, gathering).addTo(routes);
         new ControlResources(control, node).addTo(routes.withoutQuorum());
         new NodeResources(node, gathering, control, conditions).addTo(routes);

@@ -168,6 +168,11 @@ public final class Json {
         return MAPPER.convertValue(value, Object.class);
     }
 
+    /** Converts the maps, lists, numbers and strings of a record's JSON back to that record. */
+    public static <R extends Record> R recordOf(Object plain, Class<R> type) {
+        return MAPPER.convertValue(plain, type);
+    }
+
     /**
      * Converts a field table to JSON. Timestamps become numbers of seconds since 1970, and byte arrays become Base64
      * strings.

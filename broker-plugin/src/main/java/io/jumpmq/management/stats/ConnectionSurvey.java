@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * messages in between.
  */
 final class ConnectionSurvey {
-    /** A batch ends once this many connections and channels have been described. */
+    /** A batch ends once this many connections, channels and consumers have been described. */
     static final int PER_TURN = 256;
 
     /** A loop that takes longer for one batch is stuck. */
@@ -73,7 +73,10 @@ final class ConnectionSurvey {
             ConnectionInfo connection = live.describe();
             if (connection != null) {
                 described.add(question.apply(live, connection));
-                work += 1 + connection.channels().size();
+                work += 1
+                        + connection.channels().stream()
+                                .mapToInt(channel -> 1 + channel.consumers().size())
+                                .sum();
             }
         }
         return described;

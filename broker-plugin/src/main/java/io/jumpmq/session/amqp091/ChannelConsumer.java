@@ -254,6 +254,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
                 terms.noAck(),
                 terms.exclusive(),
                 prefetch,
+                terms.priority(),
                 timeoutMillis(context),
                 queue.serves(number),
                 arguments);

@@ -617,6 +617,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),
+                terms.priority(),
                 timeoutMillis(session.connection().context()),
                 queue.serves(number),
                 FieldTable.EMPTY);

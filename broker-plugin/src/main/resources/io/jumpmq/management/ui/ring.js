@@ -17,6 +17,7 @@ import { ChangePlan } from "./ring-plan.js";
 import { isTroubled, problemBanners, worstProblemCell } from "./ring-problems.js";
 import { retirementsCard } from "./ring-retirements.js";
 import { WeightEditor } from "./ring-weights.js";
+import { workersCard } from "./ring-workers.js";
 import { exchangeHref, href } from "./routes.js";
 
 const LIST_COLUMNS = [
@@ -173,6 +174,7 @@ export function ringPage(view) {
     const replicas = h("div");
     const retirements = h("div");
     const pins = h("div");
+    const workers = h("div");
     const hot = h("div");
     const history = h("div");
 
@@ -235,6 +237,7 @@ export function ringPage(view) {
             h(
                 "div",
                 { class: "stack" },
+                workers,
                 pins,
                 retirements,
                 card("Uniformity", help("p-value"), judged),
@@ -266,6 +269,7 @@ export function ringPage(view) {
         patch(replicas, ringReplicasCard(vhost, ring));
         patch(retirements, retirementsCard(view, ring));
         patch(pins, pinsCard(view, ring));
+        patch(workers, workersCard(ring));
         editor.show(ring);
         draw();
         patch(

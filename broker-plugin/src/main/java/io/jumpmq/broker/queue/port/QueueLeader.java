@@ -72,6 +72,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** See {@code Deliveries.consumerCapacity}. Any thread may call it. */
     double consumerCapacity(long nowMillis);
 
+    /** The {@link Subscription#worker} of the single active consumer, or {@link Subscription#NO_WORKER}. Any thread may call it. */
+    long activeWorker();
+
     /** See {@code KeptDeadLetters}. Any thread may call it. */
     boolean keepsDeadLetters();
 

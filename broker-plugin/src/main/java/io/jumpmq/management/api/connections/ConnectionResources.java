@@ -123,7 +123,7 @@ public final class ConnectionResources {
                 .toList();
     }
 
-    static boolean maySee(Call call, ConnectionInfo connection) {
+    public static boolean maySee(Call call, ConnectionInfo connection) {
         return call.isMonitor() || connection.user().equals(call.user().name());
     }
 

@@ -9,10 +9,10 @@ import java.util.List;
  * The virtual hosts whose policies and parameters a user may read and, with the right tag, change: all for an
  * administrator, and otherwise those in which the user has permissions. The tag {@code monitoring} adds none.
  */
-final class ManagedVhosts {
+public final class ManagedVhosts {
     private ManagedVhosts() {}
 
-    static boolean include(Call call, String vhost) {
+    public static boolean include(Call call, String vhost) {
         return call.isAdministrator() || call.user().mayEnter(vhost);
     }
 

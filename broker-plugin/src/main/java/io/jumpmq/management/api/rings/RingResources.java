@@ -25,6 +25,7 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.security.Permission.Operation;
@@ -61,11 +62,16 @@ public final class RingResources {
     private final Function<Call, List<ScatterGather.Part>> views;
 
     public RingResources(
-            Node node, ScatterGather gathering, QueueDocuments queues, RingPauses pauses, RowsForUser rows) {
+            Node node,
+            ScatterGather gathering,
+            Statistics statistics,
+            QueueDocuments queues,
+            RingPauses pauses,
+            RowsForUser rows) {
         this.node = node;
         this.pauses = pauses;
         this.order = new RingOrderResources(node, gathering, new RetirementResources(node, gathering, pauses));
-        this.status = new RingStatus(node, gathering, queues, order, pauses, rows, RingResources::router);
+        this.status = new RingStatus(node, gathering, queues, statistics, order, pauses, rows, RingResources::router);
         this.gathering = gathering;
         this.views = gathering.each("/rings/{vhost}/{exchange}/nodes", this::view);
     }

@@ -15,11 +15,13 @@ import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.queues.QueueDocuments;
 import io.jumpmq.management.api.queues.ReplicaDocuments;
+import io.jumpmq.management.api.rings.document.RingWorkers;
 import io.jumpmq.management.api.status.UnservedQueues;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
@@ -60,6 +62,7 @@ final class RingStatus {
             Node node,
             ScatterGather gathering,
             QueueDocuments queues,
+            Statistics statistics,
             RingOrderResources order,
             RingPauses pauses,
             RowsForUser rowsForUser,
@@ -75,19 +78,24 @@ final class RingStatus {
                 .withRouters()
                 .each(
                         "traffic of a ring",
-                        call -> Answer.of(StartupQueues.addedTo(
-                                RingTraffic.part(call.visibleVhost(), router.apply(call)), node, call)));
+                        call -> Answer.of(WorkerSurvey.addedTo(
+                                StartupQueues.addedTo(
+                                        RingTraffic.part(call.visibleVhost(), router.apply(call)), node, call),
+                                node,
+                                statistics,
+                                call)));
     }
 
     /** The ring's status document. Its destinations are in the order of {@link RingState#weights}. */
     Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
-        List<ScatterGather.Part> parts = counts.apply(call.withoutQuery().withoutBody());
+        RingQueues ringQueues = new RingQueues(node);
+        WorkerSurvey workers = new WorkerSurvey(call, state, ringQueues);
+        List<ScatterGather.Part> parts = counts.apply(workers.question());
         RingDeadEnds deadEnds = new RingDeadEnds(parts, state);
         Map<String, @Nullable Object> map =
                 visible(call, withKeys(call, state, new RingTraffic(parts, state), deadEnds), "hot_keys");
         map.putAll(pauses.document(call));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
-        RingQueues ringQueues = new RingQueues(node);
         RingProblems problems = new RingProblems(node, gathering, call, ringQueues, List.of(exchange));
         map.put("abandoned", problems.unserved().abandoned(exchange));
         map.put("indirect_queues", ringQueues.indirectNames(exchange));
@@ -101,6 +109,7 @@ final class RingStatus {
             destinations.next().put(WorstProblem.FIELD, Json.plainOf(worst));
         }
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
+        workers.in(parts, exchange).ifPresent(found -> map.put(RingWorkers.FIELD, Json.plainOf(found)));
         map.put(StartupQueues.FIELD, StartupQueues.in(parts));
         map.put(
                 "warnings",

@@ -1,0 +1,89 @@
+package io.jumpmq.cli.ring;
+
+import static io.jumpmq.cli.ring.RingReport.printable;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.rings.document.RingWorkers;
+import io.jumpmq.management.api.rings.document.RingWorkers.Worker;
+import java.util.List;
+import java.util.Locale;
+
+/** The workers of a ring, as text. */
+final class WorkersReport {
+    private static final int MAX_ACTIVE_NAMES = 6;
+    private static final int MAX_STANDBY_NAMES = 3;
+
+    private WorkersReport() {}
+
+    /** Empty if the ring's document has no workers, as with a broker of an earlier release. */
+    static String of(JsonNode ring) {
+        if (!ring.hasNonNull(RingWorkers.FIELD)) {
+            return "";
+        }
+        RingWorkers workers = Json.MAPPER.convertValue(ring.get(RingWorkers.FIELD), RingWorkers.class);
+        return "\n" + table(workers) + gaps(workers) + note(workers);
+    }
+
+    private static String table(RingWorkers workers) {
+        if (workers.connections().isEmpty()) {
+            return "No workers are known.\n";
+        }
+        return Column.table(
+                workers.connections(),
+                new Column<>("worker", false, worker -> RingReport.label(printable(worker.name()))),
+                new Column<>("address", false, Worker::peerAddress),
+                new Column<>("share", true, worker -> RingReport.percent(worker.share())),
+                new Column<>("active queues", false, WorkersReport::active),
+                new Column<>("stands by for", false, worker -> standby(worker, workers.queueCount())));
+    }
+
+    private static String active(Worker worker) {
+        return names(worker.activeQueues(), worker.activeQueues().size(), MAX_ACTIVE_NAMES);
+    }
+
+    private static String standby(Worker worker, int queueCount) {
+        if (worker.standbyCount() > MAX_STANDBY_NAMES
+                && worker.standbyCount() + worker.activeQueues().size() == queueCount) {
+            return String.format(
+                    Locale.ROOT, worker.activeQueues().isEmpty() ? "all %,d" : "the other %,d", worker.standbyCount());
+        }
+        return names(worker.standbyQueues(), worker.standbyCount(), MAX_STANDBY_NAMES);
+    }
+
+    private static String names(List<String> first, int count, int limit) {
+        List<String> shown = first.stream().limit(limit).toList();
+        return count == 0
+                ? Column.NONE
+                : printable(String.join(", ", shown))
+                        + (count > shown.size()
+                                ? String.format(Locale.ROOT, " and %,d more", count - shown.size())
+                                : "");
+    }
+
+    private static String gaps(RingWorkers workers) {
+        StringBuilder text = new StringBuilder();
+        if (workers.connectionsOmitted() > 0) {
+            text.append(String.format(
+                    Locale.ROOT, "Further workers, which are not listed: %,d.\n", workers.connectionsOmitted()));
+        }
+        if (workers.ownConnectionsOnly()) {
+            text.append("Without the tag monitoring, you see only your own connections.\n");
+        }
+        if (!workers.unreportedNodes().isEmpty()) {
+            text.append("These nodes are silent or run an earlier release, so their workers and queues are missing: ")
+                    .append(printable(String.join(", ", workers.unreportedNodes())))
+                    .append(".\n");
+        }
+        return text.toString();
+    }
+
+    private static String note(RingWorkers workers) {
+        RingWorkers.Note note = workers.note();
+        if (note == null) {
+            return "";
+        }
+        return "\nNote: " + printable(note.message()) + "\n"
+                + (note.command() == null ? "" : "  " + printable(note.command()) + "\n");
+    }
+}

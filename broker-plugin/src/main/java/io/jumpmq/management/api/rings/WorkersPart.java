@@ -1,0 +1,124 @@
+package io.jumpmq.management.api.rings;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.jumpmq.broker.catalog.ConsumerWorker;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.session.ConnectionInfo;
+import io.jumpmq.session.ConsumerInfo;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The workers of a ring that are connected to one node or router, and the active workers of the queues that it leads. Every worker may subscribe to every queue, so a worker's queues
+ * are sent as one bit each.
+ *
+ * @param queues the names of the queues that the bits stand for. Another node's ring may be a change ahead or behind
+ * @param priorities for each queue, the highest priority among these workers' consumers
+ * @param activeWorkers for each queue that this node leads, the id of the worker with its active consumer. Only the leader knows
+ *     that: other nodes learn a consumer tag, which several workers may use
+ * @param omitted the number of further workers, which have the fewest active queues
+ */
+@JsonIgnoreProperties(ignoreUnknown = true)
+record WorkersPart(
+        List<String> queues,
+        List<Integer> priorities,
+        Map<String, Long> activeWorkers,
+        List<Worker> workers,
+        int omitted) {
+    /** The most workers that a node reports, and that a ring's document lists. */
+    static final int MAX_WORKERS = 200;
+
+    /**
+     * A connection with two sets of queues, each as Base64.
+     *
+     * @param id see {@link ConsumerWorker}
+     * @param preferred the queues on which it has the priority in {@link #priorities}
+     */
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    record Worker(
+            long id,
+            String connection,
+            @Nullable String clientName,
+            String peerAddress,
+            String subscribed,
+            String preferred) {}
+
+    private record Ranked(Worker worker, long activeCount) {}
+
+    static WorkersPart of(List<QueueRecord> queues, Map<String, Long> activeWorkers, List<ConnectionInfo> connections) {
+        Map<QueueRecord, Integer> indexes = new HashMap<>();
+        queues.forEach(queue -> indexes.put(queue, indexes.size()));
+        List<Integer> priorities = new ArrayList<>(Collections.nCopies(queues.size(), Integer.MIN_VALUE));
+        connections.stream().flatMap(WorkersPart::consumers).forEach(consumer -> {
+            Integer index = indexes.get(consumer.queue());
+            if (index != null && consumer.priority() > priorities.get(index)) {
+                priorities.set(index, consumer.priority());
+            }
+        });
+        List<Worker> workers = connections.stream()
+                .flatMap(connection -> worker(connection, indexes, priorities).stream())
+                .sorted(Comparator.comparingLong((Ranked one) -> -one.activeCount)
+                        .thenComparing(one -> one.worker.connection))
+                .map(Ranked::worker)
+                .toList();
+        int listed = Math.min(workers.size(), MAX_WORKERS);
+        return new WorkersPart(
+                queues.stream().map(QueueRecord::name).toList(),
+                priorities,
+                activeWorkers,
+                workers.subList(0, listed),
+                workers.size() - listed);
+    }
+
+    private static Stream<ConsumerInfo> consumers(ConnectionInfo connection) {
+        return connection.channels().stream().flatMap(channel -> channel.consumers().stream());
+    }
+
+    /** Empty if the connection subscribes to none of the queues. */
+    private static Optional<Ranked> worker(
+            ConnectionInfo connection, Map<QueueRecord, Integer> indexes, List<Integer> priorities) {
+        List<ConsumerInfo> consumers = consumers(connection)
+                .filter(one -> indexes.containsKey(one.queue()))
+                .toList();
+        if (consumers.isEmpty()) {
+            return Optional.empty();
+        }
+        BitSet subscribed = new BitSet();
+        BitSet preferred = new BitSet();
+        for (ConsumerInfo consumer : consumers) {
+            int index = Objects.requireNonNull(indexes.get(consumer.queue()));
+            subscribed.set(index);
+            if (consumer.priority() == priorities.get(index)) {
+                preferred.set(index);
+            }
+        }
+        Worker worker = new Worker(
+                ConsumerWorker.of(connection.id(), consumers.get(0).queue()),
+                connection.name(),
+                ConnectionInfo.shortClientName(connection.clientProperties()),
+                connection.socket().peerAddress(),
+                encode(subscribed),
+                encode(preferred));
+        return Optional.of(new Ranked(
+                worker, consumers.stream().filter(ConsumerInfo::active).count()));
+    }
+
+    private static String encode(BitSet queues) {
+        return Base64.getEncoder().encodeToString(queues.toByteArray());
+    }
+
+    /** Reads one of a worker's sets, as indexes into {@link #queues}. */
+    static BitSet decode(String queues) {
+        return BitSet.valueOf(Base64.getDecoder().decode(queues));
+    }
+}

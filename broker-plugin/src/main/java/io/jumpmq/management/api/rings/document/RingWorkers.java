@@ -1,0 +1,65 @@
+package io.jumpmq.management.api.rings.document;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The workers of a ring: the connections that subscribe to those of its queues that have a single active consumer.
+ *
+ * @param queueCount the number of these queues
+ * @param connections the workers, the largest share first
+ * @param connectionsOmitted the number of further workers
+ * @param ownConnectionsOnly whether the user may see only their own connections
+ * @param unreportedNodes the nodes and routers that are silent or run an earlier release. Their workers are missing, and so are the
+ *     queues that they lead
+ * @param note null unless one worker has most of the queues, and spreading the consumers would change that
+ */
+@JsonNaming(SnakeCaseStrategy.class)
+@JsonIgnoreProperties(ignoreUnknown = true)
+public record RingWorkers(
+        int queueCount,
+        List<Worker> connections,
+        int connectionsOmitted,
+        boolean ownConnectionsOnly,
+        List<String> unreportedNodes,
+        @Nullable Note note) {
+    /** The field that holds it in a ring's document. A ring without such queues lacks the field. */
+    public static final String FIELD = "workers";
+
+    /**
+     * One connection.
+     *
+     * @param connection its name under {@code /connections}
+     * @param clientName the name that the client has given it, if any
+     * @param share the share of the ring's weight that its active queues have
+     * @param activeQueues the queues whose active consumer it has
+     * @param standbyQueues the first of the queues for which it only stands by
+     * @param standbyCount the number of all queues for which it only stands by
+     */
+    @JsonNaming(SnakeCaseStrategy.class)
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    public record Worker(
+            String connection,
+            @Nullable String clientName,
+            String peerAddress,
+            double share,
+            List<String> activeQueues,
+            List<String> standbyQueues,
+            int standbyCount) {
+        /** The name by which an operator knows it: the one that the client has given, or else its address. */
+        public String name() {
+            return clientName == null || clientName.isBlank() ? peerAddress : clientName;
+        }
+    }
+
+    /**
+     * Advice, which is no problem and fails no check.
+     *
+     * @param command null if the user may not read the policies, from which it is derived
+     */
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    public record Note(String message, @Nullable String command) {}
+}
