@@ -316,9 +316,9 @@ public final class DiskStore {
     private void failed(Throwable cause) {
         boolean isInternal = !(cause instanceof IOException);
         LOG.error(
-                "The store failed and confirms no more messages: {}. Check the disk, restore any missing files and"
-                        + " restart the node; confirmed messages are still in the files.",
+                "The store failed and confirms no more messages: {}. {}; confirmed messages are still in the files.",
                 isInternal ? cause.toString() : cause.getMessage(),
+                StoreFailure.advice(cause),
                 isInternal ? cause : null);
         messages.failed();
         catalogLog.fail(cause);

@@ -1,6 +1,7 @@
 package io.jumpmq.store.disk;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,16 @@ public final class StoreFailure {
 
     public StoreFailure(Consumer<Throwable> onFailure) {
         this.onFailure = onFailure;
+    }
+
+    /** What an operator should do about a failure with this cause. */
+    public static String advice(Throwable cause) {
+        if (cause instanceof OutOfMemoryError) {
+            return "Restart the node with more memory (-Xmx in JUMPMQ_JAVA_OPTS, or -XX:MaxDirectMemorySize if you have set it)";
+        } else if (cause instanceof IOException || cause instanceof UncheckedIOException) {
+            return "Check the disk, restore any missing files and restart the node";
+        }
+        return "Restart the node, and please report this bug";
     }
 
     public boolean isThere() {
