@@ -340,11 +340,6 @@ final class ReplicatedCluster {
             clients.stream().filter(QueueClient::isOpen).forEach(QueueClient::tickIfIsolated);
         }
         brokers.run(millis);
-        if (!brokers.links().handlerFailures().isEmpty()) {
-            throw new AssertionError(
-                    "a lane's handler has failed",
-                    brokers.links().handlerFailures().get(0));
-        }
         faults.note();
         nodes().stream()
                 .filter(ClusteredNode::isUp)

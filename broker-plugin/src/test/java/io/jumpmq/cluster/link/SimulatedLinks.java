@@ -24,6 +24,8 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The links of all nodes of a simulation, over its network. A message arrives in order or not at all. A {@linkplain
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * timeout. So a connection may be half open for a while, as real ones are.
  */
 public final class SimulatedLinks {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
     private static final int HEARTBEAT_MILLIS = 1_000;
     private static final String NOBODY = "connection refused";
 
@@ -44,7 +47,6 @@ public final class SimulatedLinks {
     private final Map<Integer, Node> nodes = new TreeMap<>();
 
     private final List<Connection> connections = new ArrayList<>();
-    private final List<RuntimeException> handlerFailures = new ArrayList<>();
 
     /**
      * Creates the links of a cluster that has no nodes yet.
@@ -115,11 +117,6 @@ public final class SimulatedLinks {
                 connection.reset();
             }
         }
-    }
-
-    /** What the handlers of lanes have thrown. Each exception has closed its lane. */
-    public List<RuntimeException> handlerFailures() {
-        return handlerFailures;
     }
 
     /** The number of lanes, including half-open ones. */
@@ -390,14 +387,14 @@ public final class SimulatedLinks {
             }
         }
 
-        /** Runs the handler, and closes the lane if it throws. */
+        /** Runs the handler. If it throws, this logs the exception and closes the lane, as a real link does. */
         private void guarded(Runnable call) {
             loop.run(() -> {
                 try {
                     call.run();
                 } catch (RuntimeException e) {
                     hasFailed = true;
-                    handlerFailures.add(e);
+                    LOG.warn("Closed a lane to node {}: cannot process a message from it", peer, e);
                     close("what came was not understood: " + e);
                 }
             });

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
@@ -10,6 +11,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Links.Service;
 import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.Simulation;
+import io.jumpmq.testing.LogCheck;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -79,13 +81,14 @@ class SimulatedLinksTest {
     }
 
     @Test
-    void aHandlersExceptionClosesTheLaneAtBothEnds() {
+    void aHandlersExceptionIsLoggedAndClosesTheLaneAtBothEnds() {
         open();
         near.lane().send(LaneRecorder.text("bad"));
         near.lane().send(LaneRecorder.text("never read"));
         pass(1);
         assertThat(far.told).hasSize(2).last().asString().contains("cannot be read");
         assertThat(near.told).hasSize(2).last().asString().contains("cannot be read");
+        assertThatThrownBy(LogCheck::verify).hasMessageContaining("IllegalArgumentException: cannot be read");
     }
 
     @Test

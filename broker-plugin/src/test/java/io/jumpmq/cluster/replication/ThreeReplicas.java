@@ -156,7 +156,6 @@ abstract class ThreeReplicas {
         for (long left = millis; left > 0; left -= 20) {
             a.node.advance(20);
         }
-        assertThat(links.handlerFailures()).isEmpty();
         all.forEach(one -> assertThat(one.node.failures()).isEmpty());
     }
 }
