@@ -26,6 +26,7 @@ import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.store.repair.StoreInspection.Finding;
 import io.jumpmq.value.FieldTable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -222,6 +223,23 @@ class RecoveryAfterPowerLossTest {
 
         assertThat(plan(disks).notes()).singleElement().asString().contains("cannot be applied");
         assertThat(recovered(disks).user("late")).isNull();
+    }
+
+    /** An entry behind a gap would be decided on a catalog that no node ever had. */
+    @Test
+    void noEntryBehindAGapInTheLogIsApplied() throws IOException {
+        StoreDisks disks = withUncommitted(user("before-gap"), user("in-gap"), user("behind-gap"));
+
+        inspect(disks).recover((node, catalog, snapshot, entries) -> {
+            List<byte[]> damaged = entries.stream()
+                    .filter(entry -> !new String(entry, StandardCharsets.ISO_8859_1).contains("in-gap"))
+                    .toList();
+            assertThat(damaged).hasSize(entries.size() - 1);
+            return OfflineReplay.run(node, catalog, snapshot, damaged);
+        });
+
+        assertThat(stored(disks).user("before-gap")).isNotNull();
+        assertThat(stored(disks).user("behind-gap")).isNull();
     }
 
     @Test

@@ -141,6 +141,31 @@ class ReplacedLeaderTest extends ReplicationScenario {
         assertThat(rival.deliveries).isEmpty();
     }
 
+    /** The worker's node receives nothing from the leader meanwhile, so it never learns that the leader has stopped. */
+    @Test
+    void theWorkerContinuesWhenTheLeaderLeadsAgainBeforeItsLastAnswersArrive() throws IOException {
+        start(5, Kind.SINGLE_ACTIVE.arguments);
+        ClusteredNode workersNode = bystanders().stream()
+                .filter(node -> node != cluster.brokers.leader())
+                .findFirst()
+                .orElseThrow();
+        publish(leader, 1);
+        worker = hold(workersNode, 1);
+
+        faults.cut(leader, workersNode);
+        handOver(follower);
+        cluster.run(1_500);
+        handOver(leader);
+        cluster.run(500);
+        faults.healNetwork();
+        cluster.run(1_000);
+
+        worker.ackAll();
+        publish(leader, 1);
+        cluster.await("the next job", 1_000, () -> worker.deliveries.size() == 2);
+        assertThat(worker.received()).doesNotHaveDuplicates();
+    }
+
     @Test
     void aRunningJobStaysWithItsWorkerOnARouter() throws IOException {
         SimulatedRouter router = startWithJobOnLostRouter();
