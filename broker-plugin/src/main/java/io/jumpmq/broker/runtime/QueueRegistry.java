@@ -301,13 +301,14 @@ public final class QueueRegistry {
     public List<QueueRecord> reviewConsumers() {
         Set<Long> due = unreviewed.read(local::keySet);
         due.addAll(underReview);
-        underReview = new ArrayList<>();
         long nowMillis = context.commands().loop().clockMillis();
         if (nowMillis >= restingUntilMillis) {
             restingUntilMillis = nowMillis + NextReview.LATER_MILLIS;
             due.addAll(resting);
             resting.clear();
         }
+        underReview = new ArrayList<>(due); // If this review fails, the next one repeats it.
+        List<Long> dueSoon = new ArrayList<>();
         List<QueueRecord> reviewed = new ArrayList<>();
         RingLookup rings = new RingLookup(context.commands().catalog()::vhost);
         for (long id : due) {
@@ -316,12 +317,13 @@ public final class QueueRegistry {
                 reviewed.add(leader.record());
                 NextReview next = leader.reviewConsumers(rings);
                 if (next == NextReview.SOON) {
-                    underReview.add(id);
+                    dueSoon.add(id);
                 } else if (next == NextReview.LATER) {
                     resting.add(id);
                 }
             }
         }
+        underReview = dueSoon;
         return reviewed;
     }
 
