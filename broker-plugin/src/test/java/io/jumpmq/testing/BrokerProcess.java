@@ -3,6 +3,7 @@ package io.jumpmq.testing;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Prepares every process in which a test runs a broker, so that all get the checks of a broker in the tests' own JVM. The
@@ -11,7 +12,9 @@ import java.util.List;
  */
 public final class BrokerProcess {
     /** The Java options that the checks need. */
-    private static final List<String> CHECKS = List.of(ProcessLogs.ASSERTIONS);
+    private static final List<String> CHECKS = Stream.concat(
+                    Stream.of(ProcessLogs.ASSERTIONS), BufferLeaks.JAVA_OPTIONS.stream())
+            .toList();
 
     private BrokerProcess() {}
 

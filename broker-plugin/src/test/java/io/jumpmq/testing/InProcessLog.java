@@ -18,17 +18,12 @@ final class InProcessLog extends UnsynchronizedAppenderBase<ILoggingEvent> imple
     private static final List<String> CLIENTS =
             List.of("com.rabbitmq.", "org.apache.qpid.jms.", "org.springframework.");
 
-    /**
-     * A simulated crash abandons its node's buffers, and Netty reports that during whichever later test collects them.
-     * In the log of a process, such a report does fail the test.
-     */
-    private static final String LEAK_DETECTOR = "io.netty.util.ResourceLeakDetector";
-
     private final Queue<LoggedFailure> failures = new ConcurrentLinkedQueue<>();
 
     private InProcessLog() {}
 
     static InProcessLog install() {
+        BufferLeaks.detectInThisJvm();
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         InProcessLog log = new InProcessLog();
         context.addListener(log);
@@ -50,7 +45,8 @@ final class InProcessLog extends UnsynchronizedAppenderBase<ILoggingEvent> imple
     @Override
     protected void append(ILoggingEvent event) {
         String logger = event.getLoggerName();
-        if (CLIENTS.stream().noneMatch(logger::startsWith) && !logger.equals(LEAK_DETECTOR)) {
+        boolean isExcusedLeak = logger.equals(BufferLeaks.LOGGER) && BufferLeaks.isExcused(event.getFormattedMessage());
+        if (CLIENTS.stream().noneMatch(logger::startsWith) && !isExcusedLeak) {
             LoggedFailure.of(event).ifPresent(failures::add);
         }
     }

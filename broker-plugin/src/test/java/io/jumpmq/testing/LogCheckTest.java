@@ -2,7 +2,9 @@ package io.jumpmq.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,6 +95,24 @@ class LogCheckTest {
 
         append(log, "Exception in thread \"main\" java.lang.NoClassDefFoundError: Some\n");
         assertThatTheCheckReports("NoClassDefFoundError");
+    }
+
+    @Test
+    void aLeakedBufferFailsATest() {
+        for (int i = 0; i < 1_000; i++) {
+            ByteBufAllocator.DEFAULT.directBuffer(1);
+        }
+
+        Throwable report = null;
+        for (int collections = 0; report == null && collections < 20; collections++) {
+            System.gc();
+            for (int i = 0; i < 1_000; i++) { // The detector looks for leaks when it tracks a further buffer.
+                ByteBufAllocator.DEFAULT.directBuffer(1).release();
+            }
+            report = catchThrowable(LogCheck::verify);
+        }
+
+        assertThat(report).hasMessageContainingAll("LEAK: ByteBuf.release()", "aLeakedBufferFailsATest");
     }
 
     @Test

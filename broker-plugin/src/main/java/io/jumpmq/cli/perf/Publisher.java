@@ -38,7 +38,6 @@ abstract class Publisher implements Runnable {
     final Meter meter;
     private final Run run;
     private final SplittableRandom random;
-    private final ByteBuf batch = Unpooled.directBuffer(2 * BATCH_BYTES);
 
     /** The send time of each unconfirmed message. */
     private final long[] sentAt;
@@ -87,12 +86,13 @@ abstract class Publisher implements Runnable {
 
     @Override
     public final void run() {
+        ByteBuf batch = Unpooled.directBuffer(2 * BATCH_BYTES);
         try {
             begin();
             Thread reading = new Thread(this::listen, Thread.currentThread().getName() + "-confirms");
             reading.setDaemon(true);
             reading.start();
-            publish();
+            publish(batch);
             while (plan.confirms > 0 && settled < sent && !run.isOver()) {
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
@@ -104,7 +104,7 @@ abstract class Publisher implements Runnable {
         }
     }
 
-    private void publish() throws IOException {
+    private void publish(ByteBuf batch) throws IOException {
         byte[][] templates = templates();
         long start = System.nanoTime();
         long number = 0;
@@ -117,7 +117,7 @@ abstract class Publisher implements Runnable {
             long now = System.nanoTime();
             int count = 0;
             while (count < may && batch.readableBytes() < BATCH_BYTES) {
-                put(templates, now, ++number);
+                put(batch, templates, now, ++number);
                 if (plan.confirms > 0) {
                     sentAt[(int) (number & (RING - 1))] = now;
                 }
@@ -145,18 +145,18 @@ abstract class Publisher implements Runnable {
         return (int) Math.max(0, may);
     }
 
-    private void put(byte[][] templates, long now, long number) {
+    private void put(ByteBuf batch, byte[][] templates, long now, long number) {
         byte[] template = templates.length == 1 ? templates[0] : templates[random.nextInt(templates.length)];
         int start = batch.writerIndex();
         batch.writeBytes(template);
         if (plan.distinctKeys == 0) {
-            putRandomKey(start + keyOffset());
+            putRandomKey(batch, start + keyOffset());
         }
         putNumber(batch, start, number);
         batch.setLong(start + template.length - tailBytes() - plan.size, now);
     }
 
-    private void putRandomKey(int at) {
+    private void putRandomKey(ByteBuf batch, int at) {
         long rest = random.nextLong() & Long.MAX_VALUE;
         for (int i = 0; i < KEY_DIGITS; i++) {
             batch.setByte(at + i, '0' + (int) (rest % 10));
