@@ -22,6 +22,7 @@ import io.jumpmq.store.DiskStore;
 import io.jumpmq.store.disk.DiskStalls;
 import io.jumpmq.transport.AmqpServer;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.watch.InternalErrors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -329,6 +330,7 @@ final class RunningBroker implements AutoCloseable {
         try {
             done.get(STOP_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
+            InternalErrors.logIfInternal("a step of the shutdown", e);
             LOG.warn("Shutdown timed out waiting for {}", what);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -6,6 +6,7 @@ import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.watch.InternalErrors;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -87,6 +88,7 @@ final class StartupImport implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
+            InternalErrors.logIfInternal("importing definitions", e);
             LOG.error(
                     "Cannot apply load_definitions or cluster_name: {}. Restart the node to try again", e.getMessage());
         }

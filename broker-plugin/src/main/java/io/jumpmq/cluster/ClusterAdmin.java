@@ -10,6 +10,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
+import io.jumpmq.watch.InternalErrors;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -164,6 +165,7 @@ final class ClusterAdmin implements Cluster {
     @Override
     public CompletableFuture<Void> transferLeadership(NodeId member) {
         return log.onLoop(() -> requestTransfer(member)).exceptionally(failure -> {
+            InternalErrors.logIfInternal("transferring the leadership", failure);
             Throwable cause =
                     failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
             if (cause instanceof IOException) {

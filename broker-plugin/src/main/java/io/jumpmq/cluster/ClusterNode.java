@@ -24,6 +24,7 @@ import io.jumpmq.cluster.link.Links;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.queue.ClusterQueues;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.watch.InternalErrors;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
@@ -318,7 +319,10 @@ public final class ClusterNode {
             return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE
                             || Decisions.decide(catalog, stop).isEmpty()
                     ? CompletableFuture.completedFuture(null)
-                    : log.commit(stop).exceptionally(failure -> null);
+                    : log.commit(stop).exceptionally(failure -> {
+                        InternalErrors.logIfInternal("deleting transient queues", failure);
+                        return null;
+                    });
         });
     }
 

@@ -8,6 +8,7 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -118,8 +119,10 @@ final class Introductions {
     }
 
     private static CompletableFuture<byte[]> respond(CompletableFuture<Void> done, Supplier<byte[]> success) {
-        return done.handle(
-                (unused, failure) -> failure == null ? success.get() : refusal(String.valueOf(failure.getMessage())));
+        return done.handle((unused, failure) -> {
+            InternalErrors.logIfInternal("answering another node's request", failure);
+            return failure == null ? success.get() : refusal(String.valueOf(failure.getMessage()));
+        });
     }
 
     private byte[] membership() {

@@ -16,13 +16,4 @@ final class Counters {
     long get(Counter counter) {
         return values[counter.ordinal()];
     }
-
-    /** Runs the caller's code, whose failure must not stop the protocol. */
-    void guard(Runnable handler) {
-        try {
-            handler.run();
-        } catch (RuntimeException e) {
-            count(Counter.HANDLER_FAILURES);
-        }
-    }
 }

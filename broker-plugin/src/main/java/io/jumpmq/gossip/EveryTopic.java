@@ -201,7 +201,7 @@ public final class EveryTopic extends Topic {
         while (source.items.containsKey(source.head + 1)) {
             Item next = Objects.requireNonNull(source.items.get(source.head + 1));
             advance(source, next.sequence, nowMillis);
-            context.counters().guard(() -> handler.onItem(source.id, next.sequence, next.payload));
+            context.guard(() -> handler.onItem(source.id, next.sequence, next.payload));
         }
         source.isDelivering = false;
     }
@@ -247,7 +247,7 @@ public final class EveryTopic extends Topic {
             }
             case GONE -> {
                 if (sequence > source.head) {
-                    context.counters().guard(() -> handler.onGap(stream, sequence));
+                    context.guard(() -> handler.onGap(stream, sequence));
                 }
             }
             default -> throw new DropException(Counter.DROPPED_MALFORMED);

@@ -48,7 +48,7 @@ public final class Gossip {
         this.output = output;
         table = new MemberTable(self, random);
         outbox = new Outbox(table::self, seal, output, counters, settings.bytesPerSecond());
-        context = new Context(settings, random, table, outbox, counters);
+        context = new Context(settings, random, table, outbox, counters, output);
         membership = new Membership(context, this::onMemberChanged);
         topics.add(membership);
         repair = new Repair(context, topics);

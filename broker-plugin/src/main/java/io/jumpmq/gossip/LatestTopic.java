@@ -71,7 +71,7 @@ public final class LatestTopic extends Topic {
             context.counters().count(Counter.DUPLICATES);
         } else if (origin != null && origin.isUp() && origin.generation() == item.generation) {
             store(item, type == FrameType.LATEST, nowMillis);
-            context.counters().guard(() -> handler.onItem(origin, item.key.key, item.payload));
+            context.guard(() -> handler.onItem(origin, item.key.key, item.payload));
         }
     }
 

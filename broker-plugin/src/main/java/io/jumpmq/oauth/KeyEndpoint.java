@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.jumpmq.text.TextFile;
+import io.jumpmq.watch.InternalErrors;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -110,6 +111,7 @@ public final class KeyEndpoint {
         return follow(target, MAX_REDIRECTS, System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS))
                 .thenApply(reader)
                 .exceptionally(failure -> {
+                    InternalErrors.logIfInternal("fetching signing keys", failure);
                     Throwable cause = failure.getCause();
                     Object reason = cause instanceof IllegalArgumentException ? cause.getMessage() : cause;
                     throw new CompletionException(TextFile.visible(target + ": " + reason), cause);

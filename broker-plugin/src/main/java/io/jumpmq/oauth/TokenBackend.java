@@ -7,6 +7,7 @@ import io.jumpmq.security.Authenticator.Outcome;
 import io.jumpmq.security.Backend;
 import io.jumpmq.security.Token;
 import io.jumpmq.watch.DaemonThreads;
+import io.jumpmq.watch.InternalErrors;
 import java.text.ParseException;
 import java.time.Clock;
 import java.time.Duration;
@@ -66,6 +67,7 @@ public final class TokenBackend implements Backend.Tokens {
     }
 
     private static Outcome refusal(Throwable failure) {
+        InternalErrors.logIfInternal("verifying a token", failure);
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return Outcome.refused("invalid token: "
                 + (cause instanceof InvalidTokenException invalid ? invalid.getMessage() : quoted(cause)));
@@ -85,7 +87,7 @@ public final class TokenBackend implements Backend.Tokens {
             // Nimbus would skip characters that are not Base64url.
             Stream.of(token.split("\\.", -1)).forEach(Base64.getUrlDecoder()::decode);
             return JWSObject.parse(token); // Refuses the algorithm "none".
-        } catch (ParseException | IllegalArgumentException e) {
+        } catch (ParseException | RuntimeException e) { // Nimbus reports some bad headers with unchecked exceptions.
             throw new InvalidTokenException("it is not a signed JWT: " + quoted(e.getMessage()));
         }
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.transport;
 
 import io.jumpmq.watch.GuardedTimer;
+import io.jumpmq.watch.InternalErrors;
 import java.nio.file.FileSystemException;
 import java.time.Instant;
 import java.util.Collection;
@@ -86,6 +87,7 @@ public final class CertificateWatch implements AutoCloseable {
                         tls.certificates().file(),
                         tls.expiry());
             } catch (FileSystemException | RuntimeException e) {
+                InternalErrors.logIfInternal("reloading the TLS files", e);
                 LOG.error(
                         "Cannot reload TLS files: {}. The previous certificate stays in use; it expires at {}",
                         e.getMessage(),

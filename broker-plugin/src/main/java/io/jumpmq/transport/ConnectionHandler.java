@@ -20,6 +20,7 @@ import io.jumpmq.session.Protocol;
 import io.jumpmq.session.ProtocolNegotiation;
 import io.jumpmq.text.SocketErrors;
 import io.jumpmq.value.FieldTable;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -338,6 +339,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         ctx.close();
+        InternalErrors.logIfInternal("serving a client's socket", cause);
         if (cause instanceof OutOfMemoryError) {
             failed("out of memory for this connection's incoming data: " + cause.getMessage());
         } else if (lingering == null && !isFailureLogged) {

@@ -1,6 +1,7 @@
 package io.jumpmq.transport;
 
 import io.jumpmq.broker.loop.Coalescing;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.channel.IoHandle;
 import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerContext;
@@ -141,6 +142,7 @@ final class LoopSockets implements IoHandler {
                     current.submit(interest);
                 }
             } catch (Exception e) {
+                InternalErrors.logIfInternal("polling a socket", e);
                 LOG.warn("Closing a socket that can no longer be polled: {}", e.getMessage());
                 close();
             }
@@ -150,6 +152,7 @@ final class LoopSockets implements IoHandler {
             try {
                 handle.close();
             } catch (Exception e) {
+                InternalErrors.logIfInternal("closing a socket", e);
                 LOG.debug("Failed to close the socket", e);
             }
         }

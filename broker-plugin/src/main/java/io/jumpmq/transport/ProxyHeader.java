@@ -1,5 +1,6 @@
 package io.jumpmq.transport;
 
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -77,6 +78,7 @@ final class ProxyHeader extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        InternalErrors.logIfInternal("reading a PROXY protocol header", cause);
         if (cause instanceof HAProxyProtocolException) {
             // The decoder's message is not logged, because it quotes the client's bytes.
             refuse("invalid PROXY protocol header");

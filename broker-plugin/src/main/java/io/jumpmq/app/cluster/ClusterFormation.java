@@ -3,6 +3,7 @@ package io.jumpmq.app.cluster;
 import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.cluster.ClusterNode;
 import io.jumpmq.config.ClusterOptions;
+import io.jumpmq.watch.InternalErrors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -94,6 +95,7 @@ final class ClusterFormation {
                     return true;
                 }
             } catch (CompletionException e) {
+                InternalErrors.logIfInternal("asking another node", e);
                 silent.add(Discovery.print(other) + ": " + reason(e));
             }
         }
@@ -166,6 +168,7 @@ final class ClusterFormation {
                     requireWanted();
                     return;
                 } catch (CompletionException e) {
+                    InternalErrors.logIfInternal("joining the cluster", e);
                     answer = reason(e);
                 }
             }

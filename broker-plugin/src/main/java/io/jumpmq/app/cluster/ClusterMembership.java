@@ -31,6 +31,7 @@ import io.jumpmq.store.DiskStore;
 import io.jumpmq.store.raft.DiskRaftStore;
 import io.jumpmq.store.raft.PendingStart;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.watch.InternalErrors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -417,6 +418,7 @@ public final class ClusterMembership implements Membership {
                         caughtUp.complete(null);
                         released.complete(null);
                     } else if (!closed) {
+                        InternalErrors.logIfInternal("recording the start", failure);
                         catalogLoop.submit(
                                 (Broker again) ->
                                         catalogLoop.schedule(() -> release(again, start, released), PAUSE_MILLIS),
@@ -502,6 +504,7 @@ public final class ClusterMembership implements Membership {
         try {
             node.admin().transferLeadership(successor).get(HANDOVER_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
+            InternalErrors.logIfInternal("transferring the leadership", e);
             LOG.info("Leadership transfer timed out; the other nodes will elect a leader");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

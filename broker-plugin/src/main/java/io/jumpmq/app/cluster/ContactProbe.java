@@ -11,6 +11,7 @@ import io.jumpmq.cluster.link.LaneHandler;
 import io.jumpmq.cluster.link.LocalNode;
 import io.jumpmq.cluster.link.NettyLinks;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -86,7 +87,9 @@ public final class ContactProbe implements LaneHandler {
                 links.open(
                         contacts.get(i).getHostString(), contacts.get(i).getPort(), loops.catalogLoop(), probes.get(i));
             }
-            probes.forEach(probe -> probe.peer.handle((peer, failure) -> true).join());
+            probes.forEach(probe -> probe.peer
+                    .handle((peer, failure) -> InternalErrors.orElse("probing a node", failure, true))
+                    .join());
             if (links.incompatibility() != null) {
                 throw new IllegalArgumentException(links.incompatibility()
                         + ". The data directory is unchanged, so the previous version can still open it");

@@ -19,6 +19,7 @@ import io.jumpmq.cluster.link.NettyLinks;
 import io.jumpmq.cluster.queue.ClusterQueues;
 import io.jumpmq.cluster.router.RouterNode;
 import io.jumpmq.transport.EventLoops;
+import io.jumpmq.watch.InternalErrors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -134,6 +135,7 @@ public final class RouterMembership implements Membership {
             try {
                 await(router.join(contact.getHostString(), contact.getPort()));
             } catch (CompletionException e) {
+                InternalErrors.logIfInternal("joining the cluster", e);
                 answer = ClusterFormation.reason(e);
                 await(new CompletableFuture<>().completeOnTimeout(null, PAUSE_MILLIS, TimeUnit.MILLISECONDS));
             }

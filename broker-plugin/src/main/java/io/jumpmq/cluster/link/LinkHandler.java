@@ -3,6 +3,7 @@ package io.jumpmq.cluster.link;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.cluster.link.Links.Service;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -162,6 +163,7 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         loss = explain(cause);
         ctx.close();
+        InternalErrors.logIfInternal("serving a link to another node", cause);
     }
 
     private LinkException explain(Throwable failure) {

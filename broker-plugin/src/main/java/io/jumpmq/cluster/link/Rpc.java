@@ -4,6 +4,7 @@ import io.jumpmq.broker.cluster.Cluster.Respondent;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
@@ -152,6 +153,7 @@ public final class Rpc {
         }
 
         private void reply(byte @Nullable [] response, @Nullable Throwable failure) {
+            InternalErrors.logIfInternal("answering another node's request", failure);
             if (lane == null) {
                 return;
             } else if (response == null || response.length > MAX_BYTES) {

@@ -30,11 +30,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The leader's end of an {@link OriginLane}: applies a remote origin's requests ({@link Order}) to this node's queues.
  */
 final class QueueHost implements LaneHandler {
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
+
     /**
      * The longest that a request waits for its queue to appear in this node's catalog. Requests for other queues do not
      * wait.
@@ -263,6 +267,7 @@ final class QueueHost implements LaneHandler {
         try {
             followCatalog();
         } catch (RuntimeException e) {
+            LOG.warn("Closed a lane to another node: cannot process a deferred request from it", e);
             deferred.clear();
             if (lane != null) {
                 lane.close("cannot process a message from the peer: " + e);

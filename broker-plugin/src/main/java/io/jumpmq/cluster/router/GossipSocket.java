@@ -5,6 +5,7 @@ import io.jumpmq.cluster.link.AddressLookup;
 import io.jumpmq.gossip.Address;
 import io.jumpmq.gossip.Gossip;
 import io.jumpmq.text.SocketErrors;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -85,6 +86,7 @@ final class GossipSocket extends SimpleChannelInboundHandler<DatagramPacket> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        InternalErrors.logIfInternal("serving the gossip socket", cause);
         LOG.debug("Error on the gossip socket: {}", cause.toString());
     }
 

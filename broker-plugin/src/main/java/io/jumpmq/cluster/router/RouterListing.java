@@ -9,6 +9,7 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.link.Rpc;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.gossip.Member;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -94,7 +95,7 @@ final class RouterListing {
     private CompletableFuture<List<Report>> ask(NodeId node) {
         return rpc.call(node, Rpc.Subject.ROUTERS, new byte[] {UplinkCodec.REPORTS})
                 .thenApply(answer -> Wire.readList(Unpooled.wrappedBuffer(answer), Report::read))
-                .exceptionally(failure -> List.of())
+                .exceptionally(failure -> InternalErrors.orElse("listing the routers", failure, List.of()))
                 .completeOnTimeout(List.of(), ASK_MILLIS, TimeUnit.MILLISECONDS);
     }
 

@@ -6,6 +6,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.impl.ForgivingExceptionHandler;
 import com.rabbitmq.client.impl.FrameHandlerFactory;
 import io.jumpmq.broker.catalog.ShovelUri;
+import io.jumpmq.watch.InternalErrors;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.IOException;
@@ -82,7 +83,7 @@ final class OutgoingConnection {
             writer.execute(() -> {
                 try {
                     call.run();
-                } catch (IOException | TimeoutException | RuntimeException | LinkageError e) {
+                } catch (IOException | TimeoutException | RuntimeException | Error e) {
                     onFailure.accept(e);
                 }
             });
@@ -185,7 +186,10 @@ final class OutgoingConnection {
         if (closed == null) {
             closed = CompletableFuture.runAsync(this::sayGoodbye, writer)
                     .orTimeout(CLOSE_MILLIS, TimeUnit.MILLISECONDS)
-                    .handleAsync((done, failure) -> cut());
+                    .handleAsync((done, failure) -> {
+                        InternalErrors.logIfInternal("closing a shovel's connection", failure);
+                        return cut();
+                    });
             writer.shutdown();
         }
         return closed;

@@ -17,6 +17,7 @@ import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.StreamBookmark;
 import io.jumpmq.broker.transfer.Transfer;
 import io.jumpmq.value.PlainValues;
+import io.jumpmq.watch.InternalErrors;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -243,6 +244,7 @@ public final class RemoteEndpoint implements Endpoint {
 
     /** As {@link #lost}, for a failure of the connection, which may be a refused login. */
     private void failed(Throwable failure) {
+        InternalErrors.logIfInternal("a shovel's call to another broker", failure);
         if (failure instanceof AuthenticationFailureException) {
             onLoop(() -> {
                 isLost = true;

@@ -15,6 +15,7 @@ import io.jumpmq.management.http.RequestScheduler;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Principal;
 import io.jumpmq.value.AmqpException;
+import io.jumpmq.watch.InternalErrors;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -380,6 +381,7 @@ public final class ScatterGather {
             }
             return arrived;
         } catch (CompletionException e) {
+            InternalErrors.logIfInternal("asking another node", e);
             return null; // The caller only needs to know that no reply came.
         }
     }

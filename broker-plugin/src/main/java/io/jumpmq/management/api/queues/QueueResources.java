@@ -20,6 +20,7 @@ import io.jumpmq.management.http.Routes;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
+import io.jumpmq.watch.InternalErrors;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -250,7 +251,7 @@ public final class QueueResources {
         // and an error response would lose them.
         held.settle(how)
                 .orTimeout(SETTLING_SECONDS, TimeUnit.SECONDS)
-                .handle((done, failure) -> how)
+                .handle((done, failure) -> InternalErrors.orElse("settling fetched messages", failure, how))
                 .join();
     }
 

@@ -16,6 +16,7 @@ import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.ring.RingChange;
+import io.jumpmq.watch.InternalErrors;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -235,7 +236,7 @@ public final class RingDrainResources {
     /** The results that arrive in time, by queue. */
     private static <R> Map<String, R> answered(Map<String, CompletableFuture<R>> asked) {
         Call.await(CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-                .handle((unused, failure) -> true)
+                .handle((unused, failure) -> InternalErrors.orElse("asking a queue", failure, true))
                 .completeOnTimeout(false, QUEUE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
         Map<String, R> results = new LinkedHashMap<>();
         asked.forEach((queue, result) -> {
