@@ -13,6 +13,7 @@ export MAVEN_OPTS=${MAVEN_OPTS:--XX:+UseSerialGC -XX:+UseTransparentHugePages}
 
 # For the nodes that scripts start. They live for a minute, so the second JIT compiler would cost more than it gains.
 node_options='-XX:TieredStopAtLevel=1 -ea:io.jumpmq...'
+node_options+=' -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=16' # As in BufferLeaks.
 
 # copy_tree DIRECTORY: copies the sources, without anything that a build has made.
 copy_tree() {
@@ -154,10 +155,11 @@ stage_packages() {
 # The time limits only end a hang.
 stage_examples() {
     export JUMPMQ_JAVA_OPTS=$node_options
-    timeout --verbose 5m unshare --net --pid --mount-proc --kill-child .ci/test-recipe broker-plugin/target/jumpmq-*.tar.gz
-    timeout --verbose 10m docs/examples/cluster.sh
-    timeout --verbose 15m docs/examples/day.sh
-    PROMETHEUS=$tools/prometheus/usr/bin/prometheus timeout --verbose 10m docs/examples/routers.sh
+    .ci/check-logs timeout --verbose 5m unshare --net --pid --mount-proc --kill-child \
+        .ci/test-recipe broker-plugin/target/jumpmq-*.tar.gz
+    .ci/check-logs timeout --verbose 10m docs/examples/cluster.sh
+    .ci/check-logs timeout --verbose 15m docs/examples/day.sh
+    PROMETHEUS=$tools/prometheus/usr/bin/prometheus .ci/check-logs timeout --verbose 10m docs/examples/routers.sh
 }
 
 # Builds the workers in a copy, below their npm packages. The launcher builds the jar unless that is up to date.
@@ -170,7 +172,7 @@ stage_frameworks() {
     "${maven[@]}" --quiet --file "$workers/quarkus" compile quarkus:build
     # shellcheck disable=SC2086 # The names are words.
     JUMPMQ_JAVA_OPTS=$node_options PATH=$aio_pika/bin:$PATH \
-        timeout --verbose 30m /usr/bin/python3 "$workers/driver.py" ./jumpmq ${FRAMEWORKS:-}
+        .ci/check-logs timeout --verbose 30m /usr/bin/python3 "$workers/driver.py" ./jumpmq ${FRAMEWORKS:-}
 }
 
 # test_with_release TEST PROPERTY LAUNCHER

@@ -1,4 +1,5 @@
 # For the scripts beside it: nodes on this machine, which end with the script. Ports begin at $BASE (default 27000).
+# If $KEEP_LOGS names a directory, the nodes' logs are copied there at the end.
 set -eu
 
 home=$(cd "$(dirname "$0")/../.." && pwd)
@@ -11,6 +12,7 @@ cleanup() {
     trap - EXIT INT TERM
     for file in "$folder"/*.pid; do kill "$(cat "$file" 2>/dev/null)" 2>/dev/null || true; done
     wait
+    [ -z "${KEEP_LOGS:-}" ] || cp "$folder"/n[0-9]*.log "$KEEP_LOGS" || true
     rm -rf "$folder"
 }
 trap cleanup EXIT
