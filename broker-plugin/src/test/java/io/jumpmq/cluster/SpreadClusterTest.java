@@ -21,11 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Workers on all three nodes subscribe to all queues of a ring, whose leaders are on all three nodes too. */
+@Tag("slow")
 class SpreadClusterTest extends ReplicationScenario {
     private static final List<String> QUEUES =
             IntStream.range(0, 6).mapToObj(i -> "q" + i).toList();
@@ -147,22 +150,22 @@ class SpreadClusterTest extends ReplicationScenario {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void nothingMovesAfterAFailover(boolean holdDeliveries) throws IOException {
+    @CsvSource({"false, true", "true, true", "true, false"})
+    void nothingMovesAfterAFailover(boolean holdDeliveries, boolean policyStays) throws IOException {
         start("quorum");
         spread(true);
-        IntStream.range(0, 6).forEach(i -> {
-            new Worker(i % 2, false);
-            run(i == 0 ? 2 : 0);
-        });
+        new Worker(0, false);
+        run(2); // Each leader now serves this worker before its final one.
+        IntStream.range(1, 6).forEach(i -> new Worker(i % 2, false));
         run(6);
         assertThat(shares()).containsOnly(1);
         List<Worker> before = List.copyOf(lastServed);
         long handOversBefore = handOvers(0, 1);
 
         workers.forEach(worker -> worker.isWorking = !holdDeliveries);
-        for (int turn = 0; turn < 10; turn++) {
-            run(holdDeliveries && turn == 0 ? 1 : 0);
+        spread(policyStays);
+        run(1);
+        for (int turn = 0; turn < 3; turn++) {
             cluster.run(100);
             workers.forEach(Worker::work);
         }

@@ -25,6 +25,7 @@ final class RecordingOutput implements QueueOutput {
     boolean hasCredit = true;
     boolean hasMemory = true;
     int wakes;
+    int handOvers;
     long lastOutstandingBytes;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
@@ -37,6 +38,11 @@ final class RecordingOutput implements QueueOutput {
     @Override
     public Capacities capacities() {
         return capacities;
+    }
+
+    @Override
+    public void handedOver() {
+        handOvers++;
     }
 
     @Override

@@ -1,0 +1,218 @@
+package io.jumpmq.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.RingShares;
+import io.jumpmq.broker.queue.port.Delivery;
+import io.jumpmq.broker.queue.port.FeedingRing;
+import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.settings.MemberOptions;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** One queue of a ring with {@code x-spread-consumers} passes from the consumer "old" to "new", which has a higher priority. */
+class SpreadHandOverTest {
+    private static final long STEADY_MILLIS = 3_000;
+
+    private final RingShares ring = new RingShares(Map.of("q", 1), SpreadLimits.DEFAULT);
+    private QueueUnderTest test = spread(Rules.plain(), 0);
+
+    private QueueUnderTest spread(Rules rules, long waitTimeoutMillis) {
+        QueueUnderTest created = new QueueUnderTest(rules.singleActiveConsumer());
+        created.queue.spreadBy(new RingShares.Place(ring, 0, waitTimeoutMillis), created.now);
+        return created;
+    }
+
+    private QueueConsumer add(String tag, boolean noAck, int prefetch, boolean needsCredit) {
+        int priority = tag.equals("new") ? 1 : 0;
+        QueueConsumer consumer = new QueueConsumer(
+                test.channel,
+                new Subscription(
+                        tag, noAck, false, prefetch, needsCredit, priority, MemberOptions.DEFAULT, tag.hashCode()));
+        test.queue.add(consumer, test.now);
+        return consumer;
+    }
+
+    /** Ticks only at deadlines, as a leader does. */
+    private void pass(long millis) {
+        long end = test.now + millis;
+        for (int ticks = 0; test.queue.nextDeadline() <= end; ticks++) {
+            assertThat(ticks).as("ticks").isLessThan(100);
+            test.pass(Math.max(0, test.queue.nextDeadline() - test.now));
+        }
+        test.now = end;
+    }
+
+    /** The old consumer holds the returned deliveries, and the pause has just begun. */
+    private List<Delivery> pause(int prefetch, String... held) {
+        add("old", false, prefetch, false);
+        test.publish(held);
+        add("new", false, 0, false);
+        pass(STEADY_MILLIS);
+        test.channel.heard();
+        return test.channel.taken();
+    }
+
+    private long millisUntilDelivery() {
+        long since = test.now;
+        test.channel.heard();
+        test.publish("waiting");
+        while (test.channel.events.isEmpty()) {
+            assertThat(test.now - since).isLessThan(60_000);
+            pass(10);
+        }
+        return test.now - since;
+    }
+
+    @Test
+    void theNewConsumerGoesOnAtOnceWhenTheOldOneHasSettledAll() {
+        List<Delivery> held = pause(0, "a", "b");
+        test.publish("c");
+        test.acknowledge(held.get(1));
+        assertThat(test.channel.heard()).isEmpty();
+
+        test.requeue(held.get(0));
+        assertThat(test.channel.heard()).containsExactly("new: a", "new: c");
+        assertThat(test.output.handOvers).isOne();
+    }
+
+    @Test
+    void aStalledConsumerGetsDeliveriesAgainAndTheQueueTriesLaterForLonger() {
+        pause(0, "a");
+        pass(60_000); // No message waits, so the pause costs nothing.
+        assertThat(millisUntilDelivery()).isEqualTo(1_000);
+        assertThat(test.channel.heard()).containsExactly("old: waiting");
+
+        long backOffMillis = 10_000;
+        for (long stallMillis : new long[] {2_000, 4_000, 8_000, 8_000}) {
+            pass(backOffMillis - 10);
+            assertThat(millisUntilDelivery()).isZero();
+            pass(10);
+            assertThat(millisUntilDelivery()).isEqualTo(stallMillis);
+            backOffMillis *= 2;
+        }
+    }
+
+    @Test
+    void aConsumerThatSettlesAllDuringTheBackOffIsReplacedAtOnce() {
+        pause(0, "a").forEach(test.channel.deliveries::add);
+        millisUntilDelivery();
+        test.channel.taken().forEach(test::acknowledge);
+        assertThat(test.queue.activeConsumer().tag()).isEqualTo("new");
+    }
+
+    @Test
+    void aConsumerAtItsPrefetchLimitMayTakeAnyTimeUntilItRaisesTheLimit() {
+        pause(1, "a", "b");
+        pass(600_000);
+        assertThat(test.channel.heard()).isEmpty();
+
+        test.queue.setPrefetch(test.queue.activeConsumer(), 2, test.now);
+        assertThat(test.channel.heard()).containsExactly("old: b");
+    }
+
+    @Test
+    void aStallEndsWellBeforeTheConsumerTimeout() {
+        test = spread(Rules.plain().timingOutAfter(1_000), 0);
+        pause(0, "a");
+        assertThat(millisUntilDelivery()).isEqualTo(260);
+    }
+
+    @Test
+    void aStallEndsWellBeforeAnOrderedRingGivesUpItsWait() {
+        test = spread(Rules.plain(), 1_000);
+        pause(0, "a");
+        assertThat(millisUntilDelivery()).isEqualTo(260);
+    }
+
+    @Test
+    void thePauseEndsWhenTheNewConsumerLeaves() {
+        add("old", false, 0, false);
+        test.publish("a");
+        QueueConsumer leaving = add("new", false, 0, false);
+        pass(STEADY_MILLIS);
+        test.publish("b");
+        assertThat(test.channel.heard()).containsExactly("old: a");
+
+        test.queue.remove(leaving, test.now);
+        assertThat(test.channel.heard()).containsExactly("old: b");
+    }
+
+    @Test
+    void thePauseEndsWhenThePolicyIsRemoved() {
+        pause(0, "a");
+        test.publish("b");
+        test.queue.spreadBy(null, test.now);
+        test.pass(0);
+        assertThat(test.channel.heard()).containsExactly("old: b");
+    }
+
+    @Test
+    void aCancelledConsumerStillGetsItsSecondToSettle() {
+        List<Delivery> held = pause(0, "a");
+        test.publish("b");
+        test.queue.remove(test.queue.activeConsumer(), test.now);
+        pass(900);
+        assertThat(test.channel.heard()).isEmpty();
+
+        test.acknowledge(held.get(0));
+        assertThat(test.channel.heard()).containsExactly("new: b");
+    }
+
+    @Test
+    void aLinkGetsTheQueueOnlyOnceItHasCredit() {
+        add("old", false, 0, false);
+        QueueConsumer link = add("new", false, 0, true);
+        pass(60_000);
+        test.channel.heard();
+        test.acknowledge(deliver("a", "old: a"));
+
+        test.queue.credit(link, 1, false, test.now);
+        deliver("b", "new: b");
+    }
+
+    private Delivery deliver(String body, String expected) {
+        test.publish(body);
+        assertThat(test.channel.heard()).containsExactly(expected);
+        return test.channel.taken().get(0);
+    }
+
+    @Test
+    void automaticallyAcknowledgedDeliveriesGetTimeToArrive() {
+        add("old", true, 0, false);
+        add("new", true, 0, false);
+        pass(STEADY_MILLIS);
+        assertThat(millisUntilDelivery()).isEqualTo(50);
+        assertThat(test.channel.heard()).containsExactly("new: waiting");
+    }
+
+    @Test
+    void automaticallyAcknowledgedDeliveriesMustBeWrittenFirst() {
+        QueueConsumer old = add("old", true, 0, false);
+        test.publish("x".repeat(QueuePort.WINDOW_BYTES / 2));
+        add("new", true, 0, false);
+        pass(STEADY_MILLIS + 500);
+        assertThat(test.queue.activeConsumer()).isSameAs(old);
+
+        test.queue.written(old, QueuePort.WINDOW_BYTES / 2, test.now);
+        assertThat(test.queue.activeConsumer().tag()).isEqualTo("new");
+    }
+
+    @Test
+    void aMessageThatWaitsForAHandOverIsNotLate() {
+        FeedingRing feeding = new FeedingRing("ring", message -> new byte[0]);
+        List<Delivery> held = pause(0, "m".repeat(45).split(""));
+        test.publish("waiting");
+        for (Delivery delivery : held) {
+            pass(900);
+            test.queue.reviewOnRing(feeding, test.now);
+            assertThat(test.queue.statistics().ringStatus()).isNull();
+            test.acknowledge(delivery);
+        }
+        assertThat(test.channel.heard()).containsExactly("new: waiting");
+    }
+}
