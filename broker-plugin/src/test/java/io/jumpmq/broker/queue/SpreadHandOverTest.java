@@ -28,13 +28,17 @@ class SpreadHandOverTest {
     }
 
     private QueueConsumer add(String tag, boolean noAck, int prefetch, boolean needsCredit) {
+        QueueConsumer consumer = create(tag, noAck, prefetch, needsCredit);
+        test.queue.add(consumer, test.now);
+        return consumer;
+    }
+
+    private QueueConsumer create(String tag, boolean noAck, int prefetch, boolean needsCredit) {
         int priority = tag.equals("new") ? 1 : 0;
-        QueueConsumer consumer = new QueueConsumer(
+        return new QueueConsumer(
                 test.channel,
                 new Subscription(
                         tag, noAck, false, prefetch, needsCredit, priority, MemberOptions.DEFAULT, tag.hashCode()));
-        test.queue.add(consumer, test.now);
-        return consumer;
     }
 
     /** Ticks only at deadlines, as a leader does. */
@@ -173,6 +177,37 @@ class SpreadHandOverTest {
 
         test.queue.credit(link, 1, false, test.now);
         deliver("b", "new: b");
+    }
+
+    /** Returns the tags "a" and "b", and first the one that the rule gives the queue. */
+    private List<String> byRank() {
+        add("a", false, 0, false);
+        add("b", false, 0, false);
+        pass(STEADY_MILLIS);
+        List<String> tags = test.queue.activeConsumer().tag().equals("a") ? List.of("a", "b") : List.of("b", "a");
+        test = spread(Rules.plain(), 0);
+        return tags;
+    }
+
+    @Test
+    void aLinkThatResumesAtANewLeaderKeepsItsQueueAlthoughItsCreditComesLater() {
+        List<String> tags = byRank();
+        test.queue.join(create(tags.get(1), false, 0, false), test.now);
+        test.queue.join(create(tags.get(0), false, 0, true), test.now);
+        test.pass(0);
+        assertThat(test.queue.activeConsumer().tag()).isEqualTo(tags.get(0));
+    }
+
+    @Test
+    void aLinkWithoutCreditDoesNotTakeOverFromAConsumerThatHasLeft() {
+        List<String> tags = byRank();
+        QueueConsumer leaving = add("old", false, 0, false);
+        test.publish("held");
+        add(tags.get(1), false, 0, false);
+        add(tags.get(0), false, 0, true);
+        test.now += STEADY_MILLIS;
+        test.queue.remove(List.of(leaving), test.channel.taken(), test.now);
+        assertThat(test.queue.activeConsumer().tag()).isEqualTo(tags.get(1));
     }
 
     private Delivery deliver(String body, String expected) {
