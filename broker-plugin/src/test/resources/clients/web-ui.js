@@ -1968,8 +1968,13 @@ const scenarios = {
     await card.getByRole('heading', {name: 'Tenant acme'}).waitFor();
     await card.getByLabel('Pause the tenant for').selectOption('1 h');
     await press(card, 'Pause the tenant');
-    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).getByText('Start a consumer').waitFor();
-    assert.strictEqual(await page.locator('.incident .actions').count(), 0, 'to resume the tenant is not the first step');
+    await page.locator('.banner', {hasText: 'Tenant \'acme\' is paused'}).waitFor();
+    for (const [kind, buttons] of [['slow_member', []], ['keeps_up', ['Resume the tenant']]]) {
+      await amend(page, /orders\/members/, {verdict: {kind, summary: `It is ${kind}.`, advice: '', limited_tenant: 'acme'}});
+      const banner = page.locator('.banner', {hasText: `It is ${kind}.`});
+      await banner.waitFor();
+      assert.deepStrictEqual(await banner.locator('.actions button').allInnerTexts(), buttons);
+    }
     await row('acme').locator('.badge.plain', {hasText: 'tenant paused'}).waitFor();
     for (const width of [390, 1280]) {
       await page.setViewportSize({width, height: 900});
