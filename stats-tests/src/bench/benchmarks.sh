@@ -5,6 +5,7 @@
 #
 #   These parts keep their samples in results/PART.tsv, and rewrite their tables and the charts:
 #     job           ordered work on three nodes beside RabbitMQ, in six situations and at full rate
+#     spread        workers that subscribe to all queues of a ring, beside hand-tuned priorities and RabbitMQ
 #     single, tls   one node beside RabbitMQ
 #     quorum        three nodes beside RabbitMQ
 #     backlog       the queue type elastic beside a plain quorum queue, on three nodes
@@ -32,13 +33,13 @@
 #   WARM_UP            the seconds of a broker's first load (default 60)
 #   DURATION           the measured seconds of a load (default 3); smaller values also shorten warm-ups and counts
 #   BACKLOG            the messages in the backlog of single, and the smallest of costly (default 100000)
-#   RING_QUEUES        RabbitMQ's queues in job; a multiple of its 12 workers (default 36)
+#   RING_QUEUES        the ring's queues in job and spread; a multiple of the 12 workers (default 36)
 #   QUORUM_QUEUES      the sizes of queues, or none if empty (default "1000 10000")
 #   CLASSIC_QUEUES     likewise (default 50000)
 #   IDLE               the seconds for which those queues stay idle (default 30)
 #   CONNECTIONS        the sizes of connections (default "1000 10000"); they stay idle for DURATION
-#   BROKERS            the brokers of costly, queues and connections (default "RabbitMQ JumpMQ")
-#   LIMIT              the seconds that one of their steps may take (default 120)
+#   BROKERS            the brokers of spread, costly, queues and connections (default "RabbitMQ JumpMQ")
+#   LIMIT              the seconds that one step of costly, queues or connections may take (default 120)
 #   MINUTES            the length of soak (default 60)
 #   BASE               the first port to use (default 27200)
 #   OUTPUT             the directory for the page and results/ (default: stats-tests); choose another for a trial
@@ -122,7 +123,7 @@ measured=()
 scripted=()
 for part; do
     case $part in
-        job | single | tls | quorum | backlog | cold | costly | scale | queues | connections) measured+=("$part") ;;
+        job | spread | single | tls | quorum | backlog | cold | costly | scale | queues | connections) measured+=("$part") ;;
         large | verify | links) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | failover | restart | soak) scripted+=("$part") ;;
         render) ;;

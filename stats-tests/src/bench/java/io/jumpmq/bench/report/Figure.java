@@ -20,6 +20,10 @@ public enum Figure {
     LATE("healthy but over 1 s, %", false),
     LOST("lost", false),
     OUT_OF_ORDER("out of order", false),
+    HAND_OVERS("hand-overs", false),
+    LONGEST_PAUSE("longest pause, ms", false),
+    PREFETCHED_WORK("prefetched work in that pause, ms", false),
+    EXTRA_PAUSE("longest pause beyond prefetched work, ms", false),
     PAUSE("pause, ms", false),
     IMPORT("import, s", false),
     PUBLISH_TO_ALL("publish to all, s", false),
@@ -47,8 +51,15 @@ public enum Figure {
     boolean allows(double value) {
         return switch (this) {
             case IMPORT, PUBLISH_TO_ALL, FAILOVER, CONNECT, SUBSCRIBE, RECONNECT -> value > 0;
-            case LATE, LOST, OUT_OF_ORDER, FAILED_ATTEMPTS, DECLARED_DOWN, IDLE_CPU ->
-                value >= 0 && Double.isFinite(value);
+            case LATE,
+                    LOST,
+                    OUT_OF_ORDER,
+                    HAND_OVERS,
+                    PREFETCHED_WORK,
+                    EXTRA_PAUSE,
+                    FAILED_ATTEMPTS,
+                    DECLARED_DOWN,
+                    IDLE_CPU -> value >= 0 && Double.isFinite(value);
             default -> value > 0 && Double.isFinite(value);
         };
     }

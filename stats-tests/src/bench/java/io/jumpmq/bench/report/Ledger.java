@@ -62,6 +62,11 @@ public final class Ledger {
         return true;
     }
 
+    /** When a message was due to be sent. */
+    public synchronized long due(int number) {
+        return messages.get(number).due;
+    }
+
     public synchronized int finished() {
         return finished;
     }

@@ -55,8 +55,9 @@ public final class Benchmarks {
                 .map(line -> line.replaceAll(".*: |\\(R\\)|\\(TM\\)| Processor| CPU", ""))
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
-        boolean hasRabbitMq =
-                part.hasTrials() ? Settings.products().stream().anyMatch(RabbitMq.class::isInstance) : part.hasPeer();
+        boolean hasRabbitMq = part.hasTrials() || part == Part.SPREAD
+                ? Settings.products().stream().anyMatch(RabbitMq.class::isInstance)
+                : part.hasPeer();
         return String.format(
                 "%s; %d cores of %s; JDK %s;%s %s.",
                 part.times(),

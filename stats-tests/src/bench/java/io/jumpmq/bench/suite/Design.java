@@ -47,7 +47,7 @@ interface Design {
     }
 
     /**
-     * RabbitMQ's consistent-hash exchange with quorum queues and single active consumers. Consumer priorities give each
+     * A consistent-hash exchange with quorum queues and single active consumers. Consumer priorities give each
      * worker the same number of queues, all led by the node to which it connects. Each queue has a standby consumer in
      * another worker of that node.
      */
@@ -90,6 +90,25 @@ interface Design {
                 }
             }
             return subscriptions;
+        }
+    }
+
+    /** The queues of {@link Ring}, but each worker subscribes to all of them, without a priority. */
+    final class AllQueues implements Design {
+        private final Ring ring = new Ring();
+
+        @Override
+        public void prepare(Broker broker) throws Exception {
+            ring.prepare(broker);
+        }
+
+        @Override
+        public Plan open(Broker broker, Situation situation) throws Exception {
+            Plan tuned = ring.open(broker, situation);
+            List<Subscription> subscriptions = Ring.TOPOLOGY.names().stream()
+                    .map(queue -> new Subscription(queue, Map.of()))
+                    .toList();
+            return new Plan(tuned.exchange(), tuned.prefetch(), worker -> subscriptions);
         }
     }
 }

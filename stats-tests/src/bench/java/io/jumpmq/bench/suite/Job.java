@@ -4,8 +4,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import com.rabbitmq.client.Delivery;
 import io.jumpmq.bench.report.Figure;
+import io.jumpmq.bench.report.HandOvers;
 import io.jumpmq.bench.report.Ledger;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class Job implements AutoCloseable {
     private static final long RESTART_NANOS = SECONDS.toNanos(2);
     private static final long SECOND = SECONDS.toNanos(1);
 
-    /** At full rate, the most messages that are published and not finished. */
+    /** Without a fixed rate, the most messages that are published and not finished. */
     private static final int WINDOW = 2_000;
 
     /** The worker that is slow, or crashes. */
@@ -54,6 +54,7 @@ final class Job implements AutoCloseable {
     private final Publishers publishers;
     private final List<Worker> workers = new ArrayList<>();
     private final Ledger ledger = new Ledger();
+    private final HandOvers handOvers = new HandOvers();
     private final Semaphore window = new Semaphore(WINDOW);
 
     /** For each key, the sum of the frequencies up to it. */
@@ -86,11 +87,13 @@ final class Job implements AutoCloseable {
 
     Map<Figure, Double> run(int seconds) throws Exception {
         if (seconds < 2) {
-            throw new IllegalArgumentException("the part job needs a WARM_UP and a DURATION of at least 2 s");
+            throw new IllegalArgumentException(
+                    "the parts job and spread need a WARM_UP and a DURATION of at least 2 s");
         }
         for (int number = 0; number < WORKERS; number++) {
             workers.add(startWorker(number));
         }
+        SECONDS.sleep(situation.idleSeconds());
         long start = System.nanoTime() + SECOND;
         long end = start + seconds * SECOND;
         publish(start - SECOND, start);
@@ -117,8 +120,10 @@ final class Job implements AutoCloseable {
         while (ledger.unfinished() > 0 && System.nanoTime() < deadline) {
             Thread.sleep(20);
         }
-        if (situation != Situation.FULL_RATE) {
+        if (situation.hasFixedRate()) {
             figures.putAll(ledger.latencies(end));
+        } else if (situation.hasBusyWorkers()) {
+            figures.putAll(handOvers.figures(end));
         }
         figures.put(Figure.LOST, (double) ledger.unfinished());
         figures.put(Figure.OUT_OF_ORDER, (double) ledger.outOfOrder());
@@ -126,7 +131,7 @@ final class Job implements AutoCloseable {
     }
 
     private void publish(long start, long end) throws IOException, InterruptedException {
-        if (situation == Situation.FULL_RATE) {
+        if (!situation.hasFixedRate()) {
             while (System.nanoTime() < end && window.tryAcquire(end - System.nanoTime(), NANOSECONDS)) {
                 send(nextKey(), System.nanoTime(), false);
             }
@@ -166,6 +171,13 @@ final class Job implements AutoCloseable {
             workers.get(VICTIM).crash();
             sleepUntil(System.nanoTime() + RESTART_NANOS);
             workers.set(VICTIM, startWorker(VICTIM));
+        } else if (situation == Situation.DEPLOYMENT) {
+            long start = System.nanoTime();
+            for (int number = 0; number < WORKERS; number++) {
+                sleepUntil(start + seconds * SECOND / 2 * number / WORKERS);
+                workers.get(number).close();
+                workers.set(number, startWorker(number));
+            }
         } else if (situation == Situation.FLOOD) {
             try (Publishers flood = new Publishers(broker, plan.exchange())) {
                 for (int i = 0; i < PER_SECOND * seconds; i++) {
@@ -180,6 +192,13 @@ final class Job implements AutoCloseable {
     private Worker startWorker(int number) throws IOException, TimeoutException {
         return new Worker(broker.node(number % broker.size() + 1), plan, number, new Worker.Handler() {
             @Override
+            public void receive(String queue, byte[] body) {
+                if (situation.hasBusyWorkers()) {
+                    handOvers.deliver(queue, this, ledger.due(Publishers.number(body)), System.nanoTime());
+                }
+            }
+
+            @Override
             public void work() {
                 if (situation != Situation.FULL_RATE && phase != Phase.DRAIN) {
                     boolean isSlow =
@@ -189,15 +208,23 @@ final class Job implements AutoCloseable {
             }
 
             @Override
-            public boolean commit(Delivery delivery) {
-                int message = Publishers.number(delivery);
+            public boolean commit(String queue, byte[] body) {
+                int message = Publishers.number(body);
                 if (message == poison && phase == Phase.MEASURED) {
                     return false;
                 }
                 if (ledger.finish(message, System.nanoTime())) {
                     window.release();
                 }
+                if (situation.hasBusyWorkers()) {
+                    handOvers.settle(queue, this, System.nanoTime());
+                }
                 return true;
+            }
+
+            @Override
+            public void stop() {
+                handOvers.stop(this);
             }
         });
     }

@@ -10,6 +10,7 @@ import java.util.Locale;
  */
 enum Part {
     JOB(RabbitMq.NAME, JumpMq.NAME),
+    SPREAD(RabbitMq.NAME, JumpMq.NAME),
     SINGLE(RabbitMq.NAME, JumpMq.NAME),
     TLS(RabbitMq.NAME, JumpMq.NAME),
     QUORUM(RabbitMq.NAME, JumpMq.NAME),
@@ -34,6 +35,7 @@ enum Part {
     void measure(Recorder recorder) throws IOException, InterruptedException {
         switch (this) {
             case JOB -> WholeJob.measure(recorder);
+            case SPREAD -> SpreadJob.measure(recorder);
             case SINGLE -> SingleNode.plain(recorder);
             case TLS -> SingleNode.tls(recorder);
             case QUORUM -> Quorum.measure(recorder);
@@ -52,6 +54,11 @@ enum Part {
     /** Whether BENCHMARKS.md has a section for this part. Otherwise its table is only printed. */
     boolean isPublished() {
         return this != LARGE && this != VERIFY && this != LINKS;
+    }
+
+    /** Whether the chart of the ratios to RabbitMQ has this part's rows. */
+    boolean isInChart() {
+        return this == SINGLE || this == TLS || this == QUORUM || this == COLD;
     }
 
     /**
@@ -73,10 +80,13 @@ enum Part {
             case BACKLOG -> "Half a backlog of each type as warm-up";
             case COLD -> "A tenth of a backlog as warm-up";
             case COSTLY -> "One short load as warm-up";
-            case JOB ->
+            case JOB, SPREAD ->
                 String.format(
-                        "%d s of warm-up; %d s per run; %d queues in RabbitMQ",
-                        Settings.warmUpSeconds(), Settings.seconds(), Settings.ringQueues());
+                        "%d s of warm-up; %d s per run; %d queues%s",
+                        Settings.warmUpSeconds(),
+                        Settings.seconds(),
+                        Settings.ringQueues(),
+                        this == JOB ? " in RabbitMQ" : "");
             case SINGLE, TLS, QUORUM, SCALE, LARGE, VERIFY, LINKS ->
                 String.format("%d s of warm-up; %d s per load", Settings.warmUpSeconds(), Settings.seconds());
         };

@@ -35,7 +35,7 @@ final class Publication {
                 String section = table.markdown() + new ThreadTable(results).markdown();
                 if (part == Part.JOB) {
                     section = jobChart(table) + section;
-                } else if (part.isPublished() && part.hasPeer() && !part.hasTrials() && part != Part.COSTLY) {
+                } else if (part.isInChart()) {
                     ratios.addAll(table.rows());
                 }
                 if (part.isPublished()) {

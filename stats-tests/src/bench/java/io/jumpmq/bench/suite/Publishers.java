@@ -2,7 +2,6 @@ package io.jumpmq.bench.suite;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Delivery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,8 +32,8 @@ final class Publishers implements AutoCloseable {
     }
 
     /** The number with which a message was sent. */
-    static int number(Delivery delivery) {
-        return ByteBuffer.wrap(delivery.getBody()).getInt();
+    static int number(byte[] body) {
+        return ByteBuffer.wrap(body).getInt();
     }
 
     void send(String tenant, String key, int number) throws IOException {

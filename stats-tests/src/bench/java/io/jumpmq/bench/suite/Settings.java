@@ -36,7 +36,7 @@ public final class Settings {
         return count("BACKLOG");
     }
 
-    /** The number of RabbitMQ's queues in the whole job. */
+    /** The number of the ring's queues in the whole job. */
     static int ringQueues() {
         return count("RING_QUEUES");
     }
@@ -63,7 +63,7 @@ public final class Settings {
         return Duration.ofSeconds(count("LIMIT"));
     }
 
-    /** The brokers that the queue and connection benchmarks run on: RabbitMQ, JumpMQ or both. */
+    /** The brokers of the parts that can measure one alone: RabbitMQ, JumpMQ or both. */
     static List<Product> products() {
         return words("BROKERS").map(Settings::product).toList();
     }

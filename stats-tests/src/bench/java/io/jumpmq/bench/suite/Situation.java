@@ -1,6 +1,6 @@
 package io.jumpmq.bench.suite;
 
-/** What happens during a run of the {@link Job}. Each situation is a row of the table. */
+/** What happens during a run of the {@link Job}. */
 enum Situation {
     /** All keys are equally frequent, as in every situation except {@link #SKEWED_KEYS}. */
     EVEN_KEYS("Even keys"),
@@ -21,7 +21,16 @@ enum Situation {
     FLOOD("A tenant's flood"),
 
     /** The handler takes no time, and the publishers send as fast as the workers finish. */
-    FULL_RATE("Full rate");
+    FULL_RATE("Full rate"),
+
+    /** The handler takes its usual time, and the publishers send as fast as the workers finish. */
+    BUSY_WORKERS("All queues"),
+
+    /** The workers are as busy from the moment at which they have started. */
+    COLD_START("All queues, cold start"),
+
+    /** The workers are as busy, and are replaced one after the other. */
+    DEPLOYMENT("All queues, rolling deployment");
 
     final String title;
 
@@ -32,5 +41,20 @@ enum Situation {
     /** A consumer's prefetch limit. A few messages keep a handler that takes time busy. */
     int prefetch() {
         return this == FULL_RATE ? 200 : 5;
+    }
+
+    /** Whether the publishers keep a fixed rate. Otherwise they keep a fixed number of messages in flight. */
+    boolean hasFixedRate() {
+        return this != FULL_RATE && !hasBusyWorkers();
+    }
+
+    /** Whether the handlers' time limits the rate, which then shows how evenly the workers share the queues. */
+    boolean hasBusyWorkers() {
+        return this == BUSY_WORKERS || this == COLD_START || this == DEPLOYMENT;
+    }
+
+    /** How long the workers are idle before the load begins. A ring needs some seconds to spread them over its queues. */
+    int idleSeconds() {
+        return this == BUSY_WORKERS || this == DEPLOYMENT ? 5 : 0;
     }
 }

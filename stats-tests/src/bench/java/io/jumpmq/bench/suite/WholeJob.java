@@ -5,32 +5,39 @@ import io.jumpmq.bench.suite.Workload.Titled;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Compares RabbitMQ and JumpMQ at ordered work on three nodes, in each {@link Situation}. */
+/** Compares RabbitMQ and JumpMQ at ordered work on three nodes, in each {@link Situation} but those of {@link SpreadJob}. */
 final class WholeJob {
     private WholeJob() {}
 
     static void measure(Recorder recorder) throws IOException, InterruptedException {
         List<Titled> workloads = Stream.of(Situation.values())
-                .map(situation -> new Titled(situation.title, broker -> run(broker, situation, Settings.seconds())))
+                .filter(situation -> !situation.hasBusyWorkers())
+                .map(situation -> new Titled(
+                        situation.title, broker -> run(broker, design(broker), situation, Settings.seconds())))
                 .toList();
         Contestant.compare(
                 List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()),
                 Broker.Layout.CLUSTER,
-                new Titled("Warm-up at full rate", WholeJob::warmUp),
+                warmUp(WholeJob::design),
                 workloads,
                 recorder);
     }
 
-    private static Map<Figure, Double> warmUp(Broker broker) throws Exception {
-        Replicas.awaitNodes(broker);
-        design(broker).prepare(broker);
-        return run(broker, Situation.FULL_RATE, Settings.warmUpSeconds());
+    /** The first load of a new broker, which also declares what the broker's design needs. */
+    static Titled warmUp(Function<Broker, Design> designs) {
+        return new Titled("Warm-up at full rate", broker -> {
+            Design design = designs.apply(broker);
+            Replicas.awaitNodes(broker);
+            design.prepare(broker);
+            return run(broker, design, Situation.FULL_RATE, Settings.warmUpSeconds());
+        });
     }
 
-    private static Map<Figure, Double> run(Broker broker, Situation situation, int seconds) throws Exception {
-        try (Job job = new Job(broker, design(broker).open(broker, situation), situation)) {
+    static Map<Figure, Double> run(Broker broker, Design design, Situation situation, int seconds) throws Exception {
+        try (Job job = new Job(broker, design.open(broker, situation), situation)) {
             return job.run(seconds);
         }
     }
