@@ -300,8 +300,8 @@ public final class MessageQueue {
 
     /**
      * Stops delivering to a consumer, if it is one of this queue's. Its channel can still settle its deliveries. If it
-     * was the single active consumer, the successor waits for that, {@value Consumers#CANCELLED_WAIT_MILLIS} ms at
-     * most.
+     * was the single active consumer, the successor waits for that for a limited time: see {@link
+     * Consumers#CANCELLED_WAIT_MILLIS}.
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
         shovels.left(List.of(consumer));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.RingShares;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.FeedingRing;
@@ -235,6 +236,38 @@ class SpreadHandOverTest {
 
         test.queue.written(old, QueuePort.WINDOW_BYTES / 2, test.now);
         assertThat(test.queue.activeConsumer().tag()).isEqualTo("new");
+    }
+
+    @Test
+    void theSuccessorWaitsWhileACancelledConsumerFinishesItsPrefetchedMessages() {
+        FeedingRing feeding = new FeedingRing("ring", message -> new byte[0]);
+        List<Delivery> held = cancelOld("m".repeat(7).split(""));
+        test.publish("waiting");
+        for (Delivery delivery : held) {
+            pass(Consumers.SPREAD_CANCELLED_WAIT_MILLIS - 1);
+            test.queue.reviewOnRing(feeding, test.now);
+            assertThat(test.queue.statistics().ringStatus()).isNull();
+            assertThat(test.channel.heard()).isEmpty();
+            test.acknowledge(delivery);
+        }
+        assertThat(test.channel.heard()).containsExactly("standby: waiting");
+    }
+
+    @Test
+    void theSuccessorStopsWaitingForACancelledConsumerThatSettlesNothingMore() {
+        test.acknowledge(cancelOld("a", "b").get(0));
+
+        assertThat(millisUntilDelivery()).isEqualTo(2 * Consumers.SPREAD_CANCELLED_WAIT_MILLIS);
+    }
+
+    /** The old consumer has cancelled, and holds the returned deliveries. */
+    private List<Delivery> cancelOld(String... held) {
+        QueueConsumer old = add("old", false, 0, false);
+        test.publish(held);
+        add("standby", false, 0, false);
+        test.queue.remove(old, test.now);
+        test.channel.heard();
+        return test.channel.taken();
     }
 
     @Test

@@ -21,6 +21,12 @@ public final class Consumers implements OutageGate {
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
 
+    /**
+     * The same wait on a ring that spreads its consumers, where workers often stop in order. It is repeated as long as the cancelled
+     * consumer settles a delivery in it, because a client such as Spring AMQP finishes its prefetched messages after it has cancelled.
+     */
+    public static final long SPREAD_CANCELLED_WAIT_MILLIS = 8000;
+
     private final DeliveryControl control;
 
     /** All consumers, in the order in which they subscribed. */
@@ -44,7 +50,8 @@ public final class Consumers implements OutageGate {
     private Dispatcher dispatcher;
     private boolean prefersNewest;
 
-    private record Awaited(QueueConsumer consumer, long untilMillis) {}
+    /** @param unsettled the consumer's deliveries at the start of this wait */
+    private record Awaited(QueueConsumer consumer, int unsettled, long untilMillis) {}
 
     public Consumers(boolean singleActive, Dispatcher dispatcher, DeliveryControl control) {
         this.singleActive = singleActive;
@@ -89,11 +96,23 @@ public final class Consumers implements OutageGate {
         for (QueueConsumer consumer : known) {
             draining.remove(consumer);
             if (consumer.unacknowledged() > 0 && (closing || (singleActive && consumer == active()))) {
-                awaited.add(new Awaited(consumer, closing ? QueueEntry.NEVER : nowMillis + CANCELLED_WAIT_MILLIS));
+                await(consumer, closing ? QueueEntry.NEVER : nowMillis + cancelledWaitMillis());
             }
         }
         dispatcher.remove(new ArrayList<>(known));
         return !known.isEmpty();
+    }
+
+    private void await(QueueConsumer consumer, long untilMillis) {
+        awaited.add(new Awaited(consumer, consumer.unacknowledged(), untilMillis));
+    }
+
+    private long cancelledWaitMillis() {
+        return isSpread() ? SPREAD_CANCELLED_WAIT_MILLIS : CANCELLED_WAIT_MILLIS;
+    }
+
+    private boolean isSpread() {
+        return dispatcher instanceof SingleActiveDispatcher single && single.isSpread();
     }
 
     /** Removes all consumers, without waiting for their unsettled deliveries. */
@@ -141,9 +160,10 @@ public final class Consumers implements OutageGate {
         }
     }
 
-    /** Whether the active consumer has room for messages, but gets none because it is to hand the queue over. */
+    /** Whether the active consumer has room for messages, but gets none because the ring's queue passes to another worker. */
     public boolean isHandingOver() {
-        return dispatcher instanceof SingleActiveDispatcher single && single.isHandingOver();
+        return dispatcher instanceof SingleActiveDispatcher single
+                && (single.isHandingOver() || (single.isSpread() && isAwaiting()));
     }
 
     /** The consumer that is to get this message; null if none can take it now. */
@@ -184,7 +204,17 @@ public final class Consumers implements OutageGate {
 
     /** Stops waiting for cancelled consumers that have not settled their deliveries in time. */
     public void tick(long nowMillis) {
-        awaited.removeIf(left -> left.untilMillis <= nowMillis);
+        if (awaited.isEmpty()) {
+            return;
+        }
+        for (Awaited left : List.copyOf(awaited)) {
+            if (left.untilMillis <= nowMillis) {
+                awaited.remove(left);
+                if (isSpread() && left.consumer.unacknowledged() < left.unsettled) {
+                    await(left.consumer, nowMillis + cancelledWaitMillis());
+                }
+            }
+        }
     }
 
     /** The next time at which {@link #tick} or the dispatcher has work, or {@link Long#MAX_VALUE}. */

@@ -119,6 +119,11 @@ public final class SingleActiveDispatcher implements Dispatcher {
         }
     }
 
+    /** Whether a ring chooses the active consumer. */
+    boolean isSpread() {
+        return spreading != null;
+    }
+
     /** See {@link Consumers#isHandingOver}. */
     boolean isHandingOver() {
         return spreading != null && spreading.delaysMessages();
