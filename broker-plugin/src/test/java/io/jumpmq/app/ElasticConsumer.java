@@ -5,7 +5,6 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,7 +18,6 @@ import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
 
 /** One consumer of {@link ElasticClientsIT}, with its own connection. */
 final class ElasticConsumer {
-    private static final Path PROGRAMS = Path.of("src", "test", "resources", "clients");
     private static final int PREFETCH = 20;
 
     enum Library {
@@ -43,14 +41,12 @@ final class ElasticConsumer {
         this.node = node;
         this.queue = queue;
         this.log = log;
-        String python = PROGRAMS.resolve("elastic_consumer.py").toString();
         this.client = switch (library) {
             case JAVA -> startJava();
             case SPRING -> startSpring();
-            case PIKA -> startProcess(Installed.python(), python, "pika");
-            case PROTON -> startProcess(Installed.python(), python, "proton");
-            case AMQPLIB ->
-                startProcess("node", PROGRAMS.resolve("elastic_consumer.js").toString());
+            case PIKA -> startProcess("elastic_consumer.py", "pika");
+            case PROTON -> startProcess("elastic_consumer.py", "proton");
+            case AMQPLIB -> startProcess("elastic_consumer.js");
         };
     }
 
@@ -123,12 +119,9 @@ final class ElasticConsumer {
         }
     }
 
-    private AutoCloseable startProcess(String... program) throws IOException {
-        List<String> command = new ArrayList<>(List.of(program));
-        command.addAll(List.of(Integer.toString(node.amqpPort()), queue, name, log.file.toString()));
-        ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.environment().put("NODE_PATH", Installed.nodeModules().toString());
-        Process process = builder.start();
-        return () -> process.destroyForcibly().waitFor();
+    private AutoCloseable startProcess(String script, String... options) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(options));
+        arguments.addAll(List.of(Integer.toString(node.amqpPort()), queue, name, log.file.toString()));
+        return ClientScript.start(script, arguments);
     }
 }

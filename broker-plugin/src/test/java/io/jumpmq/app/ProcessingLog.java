@@ -10,24 +10,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * A file to which consumers in any process append {@code CONSUMER ack|nack KEY NUMBER} before they settle a delivery.
+ * A consumer may write {@code redelivered} instead of {@code ack} for a delivery with that flag.
  * Appends are atomic, so the file has the true order of processing, and a killed consumer loses no line.
  */
 final class ProcessingLog {
     final Path file;
 
     private final Map<String, Integer> nextByKey = new HashMap<>();
-    private final Set<String> consumers = new HashSet<>();
+    private final Map<String, Integer> linesByConsumer = new HashMap<>();
     private long offset;
     int processed;
     int nacks;
     int duplicates;
+    int redeliveries;
 
     ProcessingLog(Path file) throws IOException {
         this.file = Files.createFile(file);
@@ -40,13 +40,22 @@ final class ProcessingLog {
 
     /** Logs a delivery with the given outcome. */
     boolean process(String consumer, byte[] body, boolean accepted) {
-        String line = consumer + (accepted ? " ack " : " nack ") + new String(body, US_ASCII) + "\n";
+        append(consumer, accepted ? "ack" : "nack", body);
+        return accepted;
+    }
+
+    /** Logs a delivery that the consumer will acknowledge, with its flag {@code redelivered}. */
+    void accept(String consumer, byte[] body, boolean redelivered) {
+        append(consumer, redelivered ? "redelivered" : "ack", body);
+    }
+
+    private void append(String consumer, String outcome, byte[] body) {
+        String line = consumer + " " + outcome + " " + new String(body, US_ASCII) + "\n";
         try {
             Files.writeString(file, line, StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return accepted;
     }
 
     /** Reads the new lines, and fails if a message was delivered before its key's previous one had been processed. */
@@ -68,7 +77,10 @@ final class ProcessingLog {
         int number = Integer.parseInt(fields[3]);
         int next = nextByKey.getOrDefault(fields[2], 0);
         assertThat(number).as("out of order: %s", line).isLessThanOrEqualTo(next);
-        consumers.add(fields[0]);
+        linesByConsumer.merge(fields[0], 1, Integer::sum);
+        if (fields[1].equals("redelivered")) {
+            redeliveries++;
+        }
         if (fields[1].equals("nack")) {
             nacks++;
         } else if (number < next) {
@@ -84,6 +96,10 @@ final class ProcessingLog {
     }
 
     boolean hasLinesOf(String consumer) {
-        return consumers.contains(consumer);
+        return linesOf(consumer) > 0;
+    }
+
+    int linesOf(String consumer) {
+        return linesByConsumer.getOrDefault(consumer, 0);
     }
 }
