@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
@@ -58,6 +59,21 @@ class ExpectedWaitTest {
 
         assertThat(stuck().overdueKeys()).isEqualTo(1);
         assertThat(stuck().areHarmless(EXPECTED_MILLIS, test.now)).isFalse();
+    }
+
+    @Test
+    void theOldBacklogOfAKeyThatHasJustRecoveredDoesNotKeepUp() {
+        test.handler = job -> job.request(0, Verb.EXTEND, 600_000);
+        test.join(1, 1);
+        test.queue.keys().pause(ScriptedQueue.key("k"), test.now);
+        test.publish("t/k#1");
+        test.publish("t/k#2");
+        test.pass(EXPECTED_MILLIS + 10_500);
+
+        test.queue.keys().resume(ScriptedQueue.key("k"), test.now);
+
+        assertThat(test.await(() -> test.verdict().kind() == Verdict.Kind.KEEPS_UP, 4_000))
+                .isGreaterThan(4_000);
     }
 
     @Test

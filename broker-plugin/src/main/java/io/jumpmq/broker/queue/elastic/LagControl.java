@@ -213,12 +213,15 @@ public final class LagControl {
         LateMessage late = lateMessages.find(unacked, verdict, nowMillis);
         boolean hasOldMessages = lateMessages.mayBeOld(oldestReady, nowMillis);
         exceedsExpectedWait = expectedWaitMillis > 0 && exceedsExpectedWait(unacked, nowMillis);
+        // The oldest message may have a parked key, which exceedsExpectedWait leaves out.
+        boolean mayExceedExpectedWait =
+                !waitsAsExpected() || arrivals.ageMillis(oldestReady, nowMillis) >= expectedWaitMillis;
         Verdict withLate = late == null ? verdict : verdict.with(late);
         status = new Status(
                 waitsAsExpected() ? verdict.withExpectedWait() : withLate,
                 interruptions.pause(),
                 interruptions.outage(),
-                hasOldMessages && !waitsAsExpected() && hasStuckKeys.getAsBoolean());
+                hasOldMessages && mayExceedExpectedWait && hasStuckKeys.getAsBoolean());
     }
 
     /** Also sets the number of needed consumers for an interruption. */
