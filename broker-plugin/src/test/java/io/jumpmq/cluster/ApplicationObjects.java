@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** The exchanges, queues and bindings of an {@link OrdinaryApplication}. All their names begin with its prefix. */
 final class ApplicationObjects {
@@ -59,13 +60,27 @@ final class ApplicationObjects {
     final Queues queues;
     final Statement statement;
 
+    /** How its ring gets {@code spread-consumers}; null if it does not. */
+    final SharedRing.@Nullable Setting spread;
+
     private final OrdinaryApplication row;
 
-    ApplicationObjects(String prefix, OrdinaryApplication row, Queues queues, Statement statement) {
+    ApplicationObjects(
+            String prefix,
+            OrdinaryApplication row,
+            Queues queues,
+            Statement statement,
+            SharedRing.@Nullable Setting spread) {
+        this.spread = spread;
         this.prefix = prefix;
         this.row = row;
         this.queues = queues;
         this.statement = statement;
+    }
+
+    /** Whether every worker subscribes to all work queues. */
+    boolean areQueuesShared() {
+        return row.subscribesToAllQueues || spread != null;
     }
 
     /** The publisher's exchange. */
@@ -127,13 +142,15 @@ final class ApplicationObjects {
     List<Method> shared() {
         List<Method> methods = new ArrayList<>();
         boolean isDurable = row.topology != Topology.RING_THAT_IS_NOT_DURABLE;
-        methods.add(exchange(distributor(), queues.isRing ? "x-consistent-hash" : "fanout", isDurable));
+        Map<String, Object> arguments =
+                spread == SharedRing.Setting.ARGUMENT ? Map.of("x-" + SharedRing.KEY, true) : Map.of();
+        methods.add(exchange(distributor(), queues.isRing ? "x-consistent-hash" : "fanout", isDurable, arguments));
         if (!subscriberQueue().isEmpty()) {
             methods.add(sideQueue(subscriberQueue(), Map.of()));
         }
         switch (row.topology) {
             case TOPIC -> {
-                methods.add(exchange(entrance(), "topic", true));
+                methods.add(exchange(entrance(), "topic", true, Map.of()));
                 methods.add(new Method.ExchangeBind(distributor(), entrance(), "#", false, FieldTable.EMPTY));
                 methods.add(bind(subscriberQueue(), entrance(), "#"));
             }
@@ -147,7 +164,7 @@ final class ApplicationObjects {
     List<Method> ofWorker(String queue) {
         Map<String, Object> arguments = new HashMap<>(stated(queue));
         arguments.put("x-queue-type", queues.type);
-        if (row.subscribesToAllQueues && queues.isPlainRing()) {
+        if (areQueuesShared() && queues.isPlainRing()) {
             arguments.put("x-single-active-consumer", true);
         }
         if (row.topology == Topology.DEAD_LETTER_QUEUE) {
@@ -156,7 +173,7 @@ final class ApplicationObjects {
         List<Method> methods = new ArrayList<>(List.of(queue(queue, arguments)));
         String side = queue + SIDE;
         if (row.topology.hasFanouts()) {
-            methods.add(exchange(queue, "fanout", true));
+            methods.add(exchange(queue, "fanout", true, Map.of()));
             methods.add(bind(queue, queue, ""));
             if (row.topology != Topology.FANOUTS) {
                 boolean isCopy = row.topology == Topology.FANOUTS_WITH_COPIES;
@@ -177,7 +194,7 @@ final class ApplicationObjects {
 
     /** What the devices have declared, once. */
     List<Method> ofDevices() {
-        List<Method> methods = new ArrayList<>(List.of(exchange(broadcast(), "fanout", true)));
+        List<Method> methods = new ArrayList<>(List.of(exchange(broadcast(), "fanout", true, Map.of())));
         for (int device = 0; device < DEVICES; device++) {
             methods.add(queue(prefix + "device-" + device, Map.of("x-max-length", 2)));
             methods.add(bind(prefix + "device-" + device, broadcast(), ""));
@@ -213,8 +230,8 @@ final class ApplicationObjects {
         return new Method.QueueDeclare(name, false, true, false, false, false, FieldTable.of(arguments));
     }
 
-    private static Method exchange(String name, String type, boolean isDurable) {
-        return new Method.ExchangeDeclare(name, type, false, isDurable, false, false, false, FieldTable.EMPTY);
+    private static Method exchange(String name, String type, boolean isDurable, Map<String, Object> arguments) {
+        return new Method.ExchangeDeclare(name, type, false, isDurable, false, false, false, FieldTable.of(arguments));
     }
 
     private static Method bind(String queue, String exchange, String key) {

@@ -9,15 +9,19 @@ import io.jumpmq.broker.cluster.Cluster;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.runtime.QueuePlacement;
 import io.jumpmq.management.SimulatedApi;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.security.User;
+import io.jumpmq.simulation.SimulatedNetwork;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.store.SimulatedDisks;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -40,16 +44,19 @@ final class GoodDayNodes implements AutoCloseable {
     private final @Nullable ClusterOfBrokers cluster;
     private final SimulatedDisks standaloneDisks = SimulatedDisks.empty();
     private final Map<Integer, Running> running = new TreeMap<>();
+    private final Capacities capacities;
     private final long startMillis;
     private long reviewMillis;
     private int connections;
+    private boolean isLinkCut;
 
-    GoodDayNodes(SplittableRandom random, boolean isCluster) throws IOException {
+    GoodDayNodes(SplittableRandom random, boolean isCluster, Capacities capacities) throws IOException {
+        this.capacities = capacities;
         simulation = Simulation.anyOrder(random.split(), 1_700_000_000_000L);
         startMillis = simulation.nowMillis();
         if (isCluster) {
             cluster = new ClusterOfBrokers(random.split(), Flaw.none(), 1_000, simulation);
-            cluster.addThree();
+            cluster.addThree(node -> node.capacities(capacities));
             cluster.run(5_000);
             cluster.nodes().forEach(node -> serve(node.place() - 1, node.broker(), node.cluster()));
         } else {
@@ -120,6 +127,26 @@ final class GoodDayNodes implements AutoCloseable {
         }
     }
 
+    /** Whether all nodes run, all links work, and all replicas are in sync. */
+    boolean isWhole() {
+        return running.size() == size()
+                && !isLinkCut
+                && (cluster == null || cluster.nodes().stream().allMatch(GoodDayNodes::areReplicasInSync));
+    }
+
+    /** Cuts or heals the link from a node of a cluster to the next. */
+    void cutLink(int index, boolean on) {
+        SimulatedNetwork network = Objects.requireNonNull(cluster).network();
+        int from = cluster.nodes().get(index).place();
+        int to = cluster.nodes().get((index + 1) % size()).place();
+        isLinkCut = on;
+        if (on) {
+            network.cut(from, to);
+        } else {
+            network.heal(from, to);
+        }
+    }
+
     /** Stops a node whose clients have left. A member of a cluster first hands its queues over. */
     void stop(int index) throws IOException {
         pass(1_000);
@@ -138,7 +165,9 @@ final class GoodDayNodes implements AutoCloseable {
     void start(int index) throws IOException {
         if (cluster == null) {
             SimulatedNode node = new SimulatedNode(
-                    simulation, standaloneDisks.open(simulation), new SimulatedNode.Shape(1, 1 << 24, 1 << 24));
+                    simulation,
+                    standaloneDisks.open(simulation),
+                    new SimulatedNode.Shape(1, 1 << 24, 1 << 24, loops -> QueuePlacement.HERE, capacities));
             Incarnation own = node.broker().incarnation();
             serve(index, node, Cluster.alone(new Member(own.node(), "n1", "", -1, "test"), own));
         } else {

@@ -184,6 +184,19 @@ final class GoodDayOperator {
         awaitReview(application);
     }
 
+    void spreadByPolicy(String ring) {
+        request(
+                "PUT /api/policies/{vhost}/{name}",
+                ring,
+                Map.of(
+                        "pattern",
+                        "^" + ring + "$",
+                        "apply-to",
+                        "exchanges",
+                        "definition",
+                        Map.of(SharedRing.KEY, true)));
+    }
+
     private void awaitReview(RunningApplication application) {
         nodes.pass(WorkNodes.REVIEW_MILLIS);
         application.hasStated = true;

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.amqp.Method;
+import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.cluster.ApplicationObjects.Queues;
 import io.jumpmq.cluster.ApplicationObjects.Statement;
 import io.jumpmq.cluster.OrdinaryApplication.Provisioning;
@@ -19,6 +21,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,18 +38,22 @@ import org.jspecify.annotations.Nullable;
  *     the application has stated nothing.
  * </ul>
  *
+ * <p>Half of the applications with a ring of classic or quorum queues let their workers share it, by {@code spread-consumers}.
+ * In the first minutes, a {@link SharedRing} runs too, and must cause no row either.
+ *
  * <p>Odd seeds have one node, and even ones have three. Each pair of seeds takes the next rows of the table.
  */
 final class GoodDayStory extends Story {
     static final int ROWS_PER_SEED = 13;
 
-    private static final long DAY_MILLIS = Duration.ofHours(2).toMillis();
+    private static final long DAY_MILLIS = Duration.ofMinutes(110).toMillis();
 
     /** A cluster's day is shorter, because its heartbeats make each simulated second cost several times as much. */
-    private static final long CLUSTER_DAY_MILLIS = Duration.ofHours(1).toMillis();
+    private static final long CLUSTER_DAY_MILLIS = Duration.ofMinutes(55).toMillis();
 
     private static final int LOOK_SECONDS = 10;
     private static final int DOWN_SECONDS = 15;
+    private static final int AWAIT_SECONDS = 300;
 
     /** What operators do on a good day. Each comes once before any is repeated. */
     private enum Event {
@@ -57,6 +65,11 @@ final class GoodDayStory extends Story {
 
     private final long seed;
     private final Dice dice = new Dice(random);
+
+    /** For the choices about {@code spread-consumers}, so that those do not decide which applications a seed runs. */
+    private final Dice spreadDice;
+
+    private final SpreadLimits spreadLimits;
     private final List<RunningApplication> applications = new ArrayList<>();
 
     /** The definitions of the applications that have a file. */
@@ -64,21 +77,26 @@ final class GoodDayStory extends Story {
 
     private GoodDayNodes nodes;
     private GoodDayOperator operator;
+    private @Nullable SharedRing shared;
 
     GoodDayStory(long seed) {
         super(seed);
         this.seed = seed;
+        this.spreadDice = new Dice(new SplittableRandom(~seed));
+        this.spreadLimits = spreadDice.oneIn(3) ? SpreadLimits.DEFAULT : SharedRing.drawLimits(spreadDice, 1_000);
     }
 
     @Override
     protected void run() throws IOException {
-        try (GoodDayNodes started = new GoodDayNodes(random.split(), seed % 2 == 0)) {
+        try (GoodDayNodes started =
+                new GoodDayNodes(random.split(), seed % 2 == 0, Capacities.DEFAULT.with(spreadLimits))) {
             nodes = started;
             operator = new GoodDayOperator(nodes, applications, dice, counts, this::note);
             List<OrdinaryApplication> table = OrdinaryApplication.TABLE;
             for (int i = 0; i < ROWS_PER_SEED; i++) {
                 install(table.get(Math.floorMod((seed - 1) / 2 * ROWS_PER_SEED + i, table.size())));
             }
+            shareRing();
             List<Event> events = new ArrayList<>();
             while (nodes.nowMillis() < (nodes.size() == 1 ? DAY_MILLIS : CLUSTER_DAY_MILLIS)) {
                 watch(dice.between(2, 15) * 60, true);
@@ -108,7 +126,10 @@ final class GoodDayStory extends Story {
         Statement statement = dice.pick(Stream.of(Statement.values())
                 .filter(how -> how != Statement.CONSUMER_TIMEOUT || timeoutCounts)
                 .toList());
-        ApplicationObjects objects = new ApplicationObjects("app" + applications.size() + ".", row, queues, statement);
+        boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2);
+        SharedRing.Setting spread = spreads ? spreadDice.pick(List.of(SharedRing.Setting.values())) : null;
+        ApplicationObjects objects =
+                new ApplicationObjects("app" + applications.size() + ".", row, queues, statement, spread);
         RunningApplication application = new RunningApplication(row, objects, nodes, dice);
         applications.add(application);
         counts.add(row.name + (nodes.size() == 1 ? ", on one node" : ", on a cluster"));
@@ -121,6 +142,10 @@ final class GoodDayStory extends Story {
         if (statement == Statement.POLICY) {
             operator.stateByPolicies(application);
         }
+        if (spread == SharedRing.Setting.POLICY) {
+            operator.spreadByPolicy(objects.distributor());
+        }
+        counts.add("applications that spread their consumers", spreads ? 1 : 0);
         application.begin();
         if (row.provisioning != Provisioning.CLIENTS) {
             files.put(application, export(objects.prefix));
@@ -181,6 +206,9 @@ final class GoodDayStory extends Story {
 
     private void runSecond() {
         applications.forEach(RunningApplication::step);
+        if (shared != null) {
+            shared.step();
+        }
         nodes.pass(1_000);
     }
 
@@ -191,6 +219,47 @@ final class GoodDayStory extends Story {
                 operator.look(followsAdvice);
                 applications.forEach(RunningApplication::checkRing);
             }
+        }
+    }
+
+    /** Runs a {@link SharedRing} for the first minutes of the day, through restarts and a brief cut of a link. */
+    private void shareRing() throws IOException {
+        SharedRing.Setting setting = seed / 2 % 2 == 0 ? SharedRing.Setting.POLICY : SharedRing.Setting.ARGUMENT;
+        shared = new SharedRing(
+                new GoodDayHost(nodes, this::note), spreadDice, counts, setting, spreadDice.oneIn(2), spreadLimits);
+        watch(spreadDice.between(60, 180), true);
+        happen(Event.RESTART_NODE);
+        while (!shared.hasMetEveryChange()) {
+            watch(LOOK_SECONDS, true);
+        }
+        if (nodes.size() > 1) {
+            await("the shared ring settles", shared::comesToRest);
+            restart(nodes.running().indexOf(shared.nodeWithFewestWorkers()));
+            watch(20, true);
+            cutLinkBriefly(spreadDice.below(nodes.size()));
+            watch(20, true);
+        }
+        await("the shared ring settles, and its jobs are processed", shared::hasFinished);
+        shared.checkOrder();
+        shared.close();
+        shared = null;
+    }
+
+    /** The operator does not read the list meanwhile, because it rightly says that a replica lags. */
+    private void cutLinkBriefly(int node) {
+        note("a link is cut for a second");
+        counts.add("cut links");
+        nodes.cutLink(node, true);
+        runSecond();
+        nodes.cutLink(node, false);
+        runSecond();
+        await("all replicas are in sync", nodes::isWhole);
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        for (int second = 0; !condition.getAsBoolean(); second++) {
+            assertThat(second).as("the seconds until %s", what).isLessThan(AWAIT_SECONDS);
+            runSecond();
         }
     }
 
@@ -208,6 +277,9 @@ final class GoodDayStory extends Story {
     /** The operator does not read the list meanwhile, because it rightly says that a node is down. */
     private void restart(int node) throws IOException {
         applications.forEach(application -> application.leave(nodes.node(node)));
+        if (shared != null) {
+            shared.leave(nodes.node(node));
+        }
         nodes.stop(node);
         for (int second = 0; second < DOWN_SECONDS; second++) {
             runSecond();
@@ -238,6 +310,11 @@ final class GoodDayStory extends Story {
             Method consume = new Method.BasicConsume(queue, "", false, true, false, false, FieldTable.EMPTY);
             runScript(application, List.of(consume), application::readDeadLetter);
         }
+    }
+
+    @Override
+    protected String describe() {
+        return shared == null ? "" : shared.toString();
     }
 
     private void note(String step) {

@@ -41,7 +41,16 @@ class GoodDayStoryTest {
                 .map(Enum::name);
         Stream<String> steps = Stream.of("sets the key", "restarts a consumer", "keeps a copy", "skips a message")
                 .map(step -> "the operator " + step);
-        List<String> missing = Stream.of(rows, choices, steps)
+        Stream<String> spread = Stream.concat(
+                Stream.of(SharedRingChanges.Kind.values()).map(Enum::name),
+                Stream.of(
+                        "spread-consumers by ARGUMENT",
+                        "spread-consumers by POLICY",
+                        "cut links",
+                        "applications that spread their consumers",
+                        SpreadInvariants.HAND_OVERS,
+                        SpreadInvariants.EVEN));
+        List<String> missing = Stream.of(rows, choices, steps, spread)
                 .flatMap(events -> events)
                 .filter(event -> counts.of(event) == 0)
                 .toList();

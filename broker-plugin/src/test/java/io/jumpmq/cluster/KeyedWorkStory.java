@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A seeded simulation of all per-key features together, on three whole brokers. A ring feeds queues with random
@@ -34,6 +35,7 @@ import java.util.Map;
  * <li>{@link RequestIncidents}: a worker asks for more time, postpones a message or backs off.
  * <li>{@link BacklogIncidents}: messages wait for the ring or for a hot key, or have no key.
  * <li>{@link HandlerIncidents}: workers delay keys, and handlers run until messages are late.
+ * <li>{@link SharedRing}: with many seeds, workers share the queues of a second ring, by {@code spread-consumers}.
  * </ul>
  *
  * <p>Some runs end with a node permanently down, and meet another incident then. In the end the running nodes must
@@ -46,6 +48,9 @@ import java.util.Map;
  */
 final class KeyedWorkStory extends Story {
     private static final int STEPS = 50;
+
+    /** Long enough for a failover, and for the new leaders to deliver. */
+    private static final int FAILOVER_MILLIS = 10_000;
 
     /** The drop reasons that a queue's settings or its deletion explain. */
     private static final List<DropReason> RULES = List.of(
@@ -64,6 +69,7 @@ final class KeyedWorkStory extends Story {
     private final ReplicatedCluster cluster;
     private final WorkNodes nodes;
     private final WorkLedger jobs;
+    private final ReplacedLeaderInvariant replaced;
     private final WorkClients clients;
     private final QueueOperator queues;
     private final RingOperator ring;
@@ -77,6 +83,8 @@ final class KeyedWorkStory extends Story {
     private final BacklogIncidents backlogs;
     private final HandlerIncidents handlers;
     private final WaitInvariants waits;
+    private final KeyedWorkHost host;
+    private @Nullable SharedRing shared;
 
     KeyedWorkStory(long seed) {
         super(seed);
@@ -85,8 +93,8 @@ final class KeyedWorkStory extends Story {
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
         jobs = new WorkLedger(counts, cluster::nowMillis, cluster::trace);
         nodes = new WorkNodes(cluster, jobs);
-        WorkContext context =
-                new WorkContext(plan, dice, counts, cluster, nodes, jobs, new ReplacedLeaderInvariant(cluster, counts));
+        replaced = new ReplacedLeaderInvariant(cluster, counts);
+        WorkContext context = new WorkContext(plan, dice, counts, cluster, nodes, jobs, replaced);
         clients = new WorkClients(context);
         queues = new QueueOperator(context, clients);
         ring = new RingOperator(context, clients);
@@ -100,6 +108,7 @@ final class KeyedWorkStory extends Story {
         backlogs = new BacklogIncidents(context, clients, standard);
         handlers = new HandlerIncidents(context, clients, standard);
         waits = new WaitInvariants(context, clients);
+        host = new KeyedWorkHost(context, clients);
     }
 
     @Override
@@ -154,6 +163,9 @@ final class KeyedWorkStory extends Story {
         if (plan.hasIncidents()) {
             requests.strike(plan.verb());
         }
+        if (shared != null && plan.hasFailures()) {
+            failOverSettledRing(shared);
+        }
         settle();
         if (plan.hasIncidents() && handlerStep >= STEPS) {
             counts.add("long waits beside a dead node", nodes.allServe() ? 0 : 1);
@@ -163,6 +175,15 @@ final class KeyedWorkStory extends Story {
             strikeWithBacklog();
         }
         check();
+    }
+
+    /** Few random faults meet a shared ring that has settled, and spare its workers. */
+    private void failOverSettledRing(SharedRing settling) throws IOException {
+        faults.recover();
+        clients.await("the shared ring settles", settling::comesToRest);
+        faults.cutOffOrCrash(host.memberOf(settling.nodeWithFewestWorkers()));
+        clients.idle(FAILOVER_MILLIS / ReplicatedCluster.TICK_MILLIS);
+        settling.resumeChanges();
     }
 
     private void strikeWithBacklog() throws IOException {
@@ -189,6 +210,9 @@ final class KeyedWorkStory extends Story {
             clients.leaveUnfitNodes();
             clients.listen();
             waits.check();
+            if (shared != null) {
+                shared.step();
+            }
         });
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(dice.pick(List.of(0, 5, 30)), 0, 0));
         nodes.startShovels();
@@ -199,10 +223,22 @@ final class KeyedWorkStory extends Story {
         shovels.declare(first);
         clients.run(20);
         shovels.declareLateDestination(first);
+        if (plan.spread() != null) {
+            shared = new SharedRing(
+                    host,
+                    dice,
+                    counts,
+                    plan.spread(),
+                    KeyedWorkHost.hasClassicQueues(plan),
+                    plan.capacities().spread());
+        }
     }
 
     private void setUp(ClusteredNode node) {
-        node.observe(retirementChanges::observe);
+        node.observe(catalog -> {
+            retirementChanges.observe(catalog);
+            replaced.catalogChanged();
+        });
         node.capacities(plan.capacities());
         node.drawTurns();
         if (plan.lacksKeyMemory()) {
@@ -331,6 +367,7 @@ final class KeyedWorkStory extends Story {
         }
         if (stranded.isEmpty() && !shovels.hasClassicQueueOn(lost, survivor)) {
             counts.add("shovels with a dead node");
+            counts.add("expected waits with a dead node", plan.statesWait() ? 1 : 0);
             return;
         } else if (stranded.size() < QUEUES.size()) {
             awaitEveryKey();
@@ -371,6 +408,10 @@ final class KeyedWorkStory extends Story {
     }
 
     private void check() {
+        if (shared != null) {
+            clients.await("the shared ring settles, and its jobs are processed", shared::hasFinished);
+            shared.checkOrder();
+        }
         queues.await(
                 "every confirmed message is delivered or counted",
                 () -> jobs.missingOnRing().size() <= drops());
@@ -408,6 +449,6 @@ final class KeyedWorkStory extends Story {
         List<Job> missing = jobs.missingOnRing();
         return cluster.describe() + "\n" + plan + "\n" + ring.describe() + "\n" + drops() + " drops, " + missing.size()
                 + " missing: " + missing.stream().limit(10).toList() + shovels.describe() + "\nproblems: "
-                + nodes.problems();
+                + nodes.problems() + "\n" + shared;
     }
 }

@@ -72,6 +72,9 @@ class KeyedWorkStoryTest {
             "retirements with a dead node",
             "changes of queues with a dead node",
             "shovels with a dead node",
+            "expected waits with a dead node",
+            WaitInvariants.BESIDE_BACK_OFF,
+            ReplacedLeaderInvariant.DELIVERIES,
             "shovels held back by ELASTIC_QUEUE",
             "shovels held back by RING",
             "shovels from QUEUE that woke up replaced",
@@ -166,6 +169,23 @@ class KeyedWorkStoryTest {
             "queues without memory for keys",
             "long waits without a loss");
 
+    private static final List<String> SPREAD_EVENTS = Stream.concat(
+                    Stream.of(SharedRingChanges.Kind.values()).map(Enum::name),
+                    Stream.of(
+                            "spread-consumers by ARGUMENT",
+                            "spread-consumers by POLICY",
+                            "shared classic queues",
+                            "shared quorum queues",
+                            "pairs in order on a shared ring",
+                            SpreadInvariants.HAND_OVERS,
+                            SpreadInvariants.TAKEOVERS,
+                            SpreadInvariants.EVEN,
+                            SpreadInvariants.PRIORITIES,
+                            SpreadInvariants.STABLE,
+                            SpreadInvariants.CRASH_LOOPS,
+                            SpreadInvariants.ABANDONED))
+            .toList();
+
     private static final int SEEDS_OF_THE_GATE = 13;
 
     @Test
@@ -196,7 +216,8 @@ class KeyedWorkStoryTest {
     private static void run(Seeds seeds, List<String> events) {
         seeds.run(KeyedWorkStory::new, counts -> {
             System.out.println(seeds + ": " + counts);
-            assertThat(Stream.of(events, TENANT_EVENTS, WAIT_EVENTS).flatMap(List::stream))
+            assertThat(Stream.of(events, TENANT_EVENTS, WAIT_EVENTS, SPREAD_EVENTS)
+                            .flatMap(List::stream))
                     .as("the events that never happened")
                     .filteredOn(event -> counts.of(event) == 0)
                     .isEmpty();

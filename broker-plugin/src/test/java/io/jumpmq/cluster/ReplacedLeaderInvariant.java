@@ -38,14 +38,24 @@ final class ReplacedLeaderInvariant {
     private final ReplicatedCluster cluster;
     private final EventCounts counts;
     private final Map<Replica, Replaced> replaced = new HashMap<>();
+    private boolean mayHaveNewLeader;
 
     ReplacedLeaderInvariant(ReplicatedCluster cluster, EventCounts counts) {
         this.cluster = cluster;
         this.counts = counts;
     }
 
+    /** Call it after each entry that a node has applied to its catalog. */
+    void catalogChanged() {
+        mayHaveNewLeader = true;
+    }
+
     /** Call it before the clients read what the brokers have sent. */
     void update() {
+        if (!mayHaveNewLeader && replaced.isEmpty()) {
+            return;
+        }
+        mayHaveNewLeader = false;
         long nowMillis = cluster.nowMillis();
         for (ClusteredNode node : cluster.nodes()) {
             if (node.isUp() && node.broker().vhost() != null) {

@@ -78,6 +78,9 @@ final class RingOperator {
         if (plan.hasTenants() && !isStandard) {
             queue = queue.withLimits(dice);
         }
+        if (plan.statesWait()) {
+            queue = queue.withExpectedWait(dice);
+        }
         queues.put(name, queue);
         jobs.declared(queue);
         keepsOrder &= !queue.dropsHead();

@@ -70,7 +70,7 @@ final class RunningApplication {
         this.dice = dice;
         List<String> queues = objects.workQueues();
         for (int i = 0; i < WORKERS; i++) {
-            places.add(new Place(row.subscribesToAllQueues ? queues : List.of(queues.get(i % queues.size()))));
+            places.add(new Place(objects.areQueuesShared() ? queues : List.of(queues.get(i % queues.size()))));
         }
     }
 
@@ -195,7 +195,7 @@ final class RunningApplication {
     void scale() {
         if (places.size() > WORKERS) {
             places.get(WORKERS).isWanted ^= true;
-        } else if (!objects.queues.isPlainRing() || row.subscribesToAllQueues) {
+        } else if (!objects.queues.isPlainRing() || objects.areQueuesShared()) {
             places.add(new Place(places.get(0).queues));
         }
     }
@@ -281,6 +281,7 @@ final class RunningApplication {
 
     @Override
     public String toString() {
-        return "'" + row.name + "' on " + objects.queues + ", stated: " + objects.statement;
+        return "'" + row.name + "' on " + objects.queues + ", stated: " + objects.statement
+                + (objects.spread == null ? "" : ", spread by " + objects.spread);
     }
 }

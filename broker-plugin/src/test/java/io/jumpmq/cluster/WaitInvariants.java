@@ -66,6 +66,8 @@ import java.util.stream.Stream;
  * That holds from the moment at which it has recovered its log. A worker that postpones a message or backs off has
  * finished that delivery. A leader that inherits a back-off knows the ages of that tenant's messages, which count from its end.
  * Without tenants, it knows the ages of all messages.
+ *
+ * <p>Both checks of the verdict begin only after the queue's {@code x-expected-wait} and a review.
  */
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";
@@ -355,13 +357,17 @@ final class WaitInvariants {
                     (name, last) -> last == null
                             ? new Term(leader, nowMillis, nowMillis, 0)
                             : last.followedBy(leader, nowMillis));
-            checkInherited(term);
+            long expectedMillis = queue.settings().expectedWaitMillis();
+            boolean isAwake = nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS;
+            if (expectedMillis == 0 || (isAwake && nowMillis >= term.sinceMillis + expectedMillis + REPORT_MILLIS)) {
+                checkInherited(term);
+            }
             WaitingJobs.Key oldest =
                     Collections.min(waiting.waitingKeys, Comparator.comparingLong(WaitingJobs.Key::sinceMillis));
             long waitedMillis = nowMillis - Math.max(oldest.sinceMillis(), term.sinceMillis);
-            if (waitedMillis < LATE_MILLIS) {
+            if (waitedMillis < Math.max(LATE_MILLIS, expectedMillis + REPORT_MILLIS)) {
                 emptiedMillis.remove(queue.name());
-            } else if (nowMillis >= stalledMillis.getOrDefault(node, 0L) + REPORT_MILLIS && !isJustEmptied()) {
+            } else if (isAwake && !isJustEmptied()) {
                 ElasticFigures figures = Objects.requireNonNull(leader.elasticFigures());
                 counts.add(IS_REPORTED);
                 counts.add("late messages with the verdict "

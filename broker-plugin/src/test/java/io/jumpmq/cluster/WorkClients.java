@@ -277,9 +277,13 @@ final class WorkClients {
     }
 
     private WorkClient connect(ClusteredNode node) {
-        WorkClient client = new WorkClient(node, ++connections, plan, jobs, replaced);
+        WorkClient client = new WorkClient(node, nextConnectionId(), plan, jobs, replaced);
         clients.add(client);
         return client;
+    }
+
+    int nextConnectionId() {
+        return ++connections;
     }
 
     /** A publisher on another node than the consumer's. */

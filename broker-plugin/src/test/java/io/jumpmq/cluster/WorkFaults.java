@@ -66,6 +66,15 @@ final class WorkFaults {
         }
     }
 
+    void cutOffOrCrash(ClusteredNode node) {
+        if (dice.oneIn(2)) {
+            crash(node);
+        } else {
+            jobs.leaderMayBeLost();
+            partition(node, dice.pick(cluster.nodes()));
+        }
+    }
+
     /** Isolates a node, or cuts only its link to another. */
     private void partition(ClusteredNode node, ClusteredNode other) {
         if (node == other) {

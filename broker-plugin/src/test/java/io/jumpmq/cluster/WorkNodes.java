@@ -97,7 +97,8 @@ final class WorkNodes {
 
     boolean hasRingWaits() {
         return running()
-                .anyMatch(node -> !node.broker().vhost().ringWaits().all().isEmpty());
+                .anyMatch(node ->
+                        !node.broker().vhost().ringWaits().of(RingClient.RING).isEmpty());
     }
 
     /** Takes a node out of service while its cluster says so, as the watchdog of a real node does. */

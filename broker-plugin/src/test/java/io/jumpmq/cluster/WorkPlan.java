@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What kind of run a {@link KeyedWorkStory} is. The choices are independent, unless one needs or excludes another.
@@ -29,7 +30,9 @@ import java.util.stream.Stream;
  * @param hasTenants whether messages name their tenants, and most elastic queues have tenants and limits
  * @param takesTime whether some handlers of the usual traffic take from a millisecond to 9 s
  * @param lacksKeyMemory whether each queue has only its guaranteed memory for parked keys
- * @param capacities the internal limits of the elastic queues
+ * @param statesWait whether the ring's queues have {@code x-expected-wait}
+ * @param capacities the internal limits of the queues
+ * @param spread how the run's {@link SharedRing} gets {@code spread-consumers}; null if it has no such ring
  * @param incidents those that strike the standard queue. This and the remaining choices apply only if there is one
  */
 record WorkPlan(
@@ -46,7 +49,9 @@ record WorkPlan(
         boolean hasTenants,
         boolean takesTime,
         boolean lacksKeyMemory,
+        boolean statesWait,
         Capacities capacities,
+        SharedRing.@Nullable Setting spread,
         List<WorkIncidents.Kind> incidents,
         Verb verb,
         BacklogIncidents.Kind backlog,
@@ -58,9 +63,14 @@ record WorkPlan(
         boolean isOrdered = protectsOrder || !dice.oneIn(4);
         boolean hasTenants = dice.oneIn(2);
         boolean hasIncidents = hasTenants || !dice.oneIn(3);
-        List<WorkIncidents.Kind> all = List.of(WorkIncidents.Kind.values());
-        // A run with tenants has all their incidents, and would be twice as long with all the others too.
-        List<WorkIncidents.Kind> incidents = hasTenants ? List.of(dice.pick(all)) : hasIncidents ? all : List.of();
+        boolean spreads = dice.oneIn(2);
+        // A run with tenants has all their incidents, and would be twice as long with all the others too. A shared ring
+        // takes as long as half of the others.
+        List<WorkIncidents.Kind> incidents = new ArrayList<>(List.of(WorkIncidents.Kind.values()));
+        int count = hasTenants ? 1 : !hasIncidents ? 0 : spreads ? incidents.size() / 2 : incidents.size();
+        while (incidents.size() > count) {
+            incidents.remove(dice.below(incidents.size()));
+        }
         return new WorkPlan(
                 hasFailures,
                 hasFailures && dice.oneIn(2),
@@ -75,8 +85,11 @@ record WorkPlan(
                 hasTenants,
                 dice.oneIn(2),
                 dice.oneIn(3),
-                dice.oneIn(5) ? Capacities.DEFAULT : DrawnCapacities.from(dice.random()),
-                incidents,
+                dice.oneIn(2),
+                (dice.oneIn(5) ? Capacities.DEFAULT : DrawnCapacities.from(dice.random()))
+                        .with(SharedRing.drawLimits(dice, 300)),
+                spreads ? dice.pick(List.of(SharedRing.Setting.values())) : null,
+                List.copyOf(incidents),
                 dice.pick(List.of(Verb.values())),
                 dice.pick(Stream.of(BacklogIncidents.Kind.values())
                         // With tenants, each routing key begins with its tenant, so no message lacks a key.
@@ -101,6 +114,8 @@ record WorkPlan(
         choices.put("tenants and their incidents", hasTenants);
         choices.put("handlers that take time", takesTime);
         choices.put("little key memory", lacksKeyMemory);
+        choices.put("an expected wait", statesWait);
+        choices.put("spread-consumers", spread != null);
         choices.put("few lines", isSmall(Capacities::lines));
         choices.put("few tenant numbers", isSmall(Capacities::tenantNumbers));
         choices.put("few remembered tenants", isSmall(Capacities::rememberedTenants));

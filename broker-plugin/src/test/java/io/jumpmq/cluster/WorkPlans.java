@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
  */
 final class WorkPlans {
     /** So many random plans contain every pair that is possible. */
-    private static final int CANDIDATES = 20_000;
+    private static final int CANDIDATES = 10_000;
 
     private static final int MAX_FEATURES = 64;
     private static final List<WorkPlan> FIRST = chooseFirst();

@@ -101,6 +101,13 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         return new WorkQueue(name, more);
     }
 
+    /** The standard queue states a short wait, so that its incidents are still reported. */
+    WorkQueue withExpectedWait(Dice dice) {
+        Map<String, Object> more = new HashMap<>(arguments);
+        more.put("x-expected-wait", name.equals(STANDARD) || dice.oneIn(2) ? dice.between(200, 3_000) : 45_000);
+        return new WorkQueue(name, more);
+    }
+
     /** Adds some limits, all of which the usual traffic reaches at times. */
     WorkQueue withLimits(Dice dice) {
         Map<String, Object> limits =
