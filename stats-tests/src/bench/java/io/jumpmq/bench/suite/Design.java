@@ -93,7 +93,10 @@ interface Design {
         }
     }
 
-    /** The queues of {@link Ring}, but each worker subscribes to all of them, without a priority. */
+    /**
+     * The queues of {@link Ring}, but each worker subscribes to all of them, without a priority. Each run has new
+     * queues, because JumpMQ would take the short-lived workers of successive runs for a crash loop.
+     */
     final class AllQueues implements Design {
         private final Ring ring = new Ring();
 
@@ -104,6 +107,8 @@ interface Design {
 
         @Override
         public Plan open(Broker broker, Situation situation) throws Exception {
+            Ring.TOPOLOGY.delete(broker);
+            ring.prepare(broker);
             Plan tuned = ring.open(broker, situation);
             List<Subscription> subscriptions = Ring.TOPOLOGY.names().stream()
                     .map(queue -> new Subscription(queue, Map.of()))
