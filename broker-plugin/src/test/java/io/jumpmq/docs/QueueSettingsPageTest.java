@@ -62,12 +62,19 @@ class QueueSettingsPageTest {
                         NAME.matcher(setting.description()).replaceAll("`$1$2`"),
                         values(rule.values().expected()),
                         defaults(setting),
-                        rule.fit().text(),
+                        queues(setting),
                         rule.precedence() == null
                                 ? ""
                                 : rule.precedence().text() + ownKey + (rule.isForOperators() ? "" : " \\*"),
                         rule.changes().text())
                 .collect(Collectors.joining(" | ", "| ", " |\n"));
+    }
+
+    /** The rule's fit says only where a setting is ignored, and not where it is refused. */
+    private static String queues(QueueSetting setting) {
+        return setting == QueueSetting.SINGLE_ACTIVE_CONSUMER
+                ? "queues that are not elastic"
+                : setting.rule().fit().text();
     }
 
     /** Shortens the text that an error message has for the valid values. */

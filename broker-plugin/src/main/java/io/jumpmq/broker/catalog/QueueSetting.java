@@ -274,7 +274,7 @@ public enum QueueSetting {
     SINGLE_ACTIVE_CONSUMER(
             "single-active-consumer",
             required(TRUTH).byDefault(false).changes(Changes.WITH_TYPE),
-            "Delivers to one consumer, while the others stand by. You must remove this argument when you make the queue elastic."),
+            "Delivers to one consumer, while the others stand by. An elastic queue refuses this argument, so remove it when you make the queue elastic."),
 
     // Replicas.
     INITIAL_GROUP_SIZE(
