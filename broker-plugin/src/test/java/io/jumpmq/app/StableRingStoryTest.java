@@ -28,6 +28,13 @@ class StableRingStoryTest {
     }
 
     @Test
+    @Tag("story")
+    void onOneNodeForOneSeed() {
+        Seeds.one().run(seed -> new StableRingStory(seed, folder, 1));
+    }
+
+    @Test
+    @Tag("slow")
     void onOneNode() {
         run(
                 Seeds.from(1, 4),
@@ -39,6 +46,13 @@ class StableRingStoryTest {
                 "DRAIN",
                 "FILE_WEIGHT",
                 "AUTOMATIC_RETIREMENT");
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("story")
+    void onAClusterForOneSeed() {
+        Seeds.one().run(seed -> new StableRingStory(seed, folder, 3));
     }
 
     @Test

@@ -11,6 +11,13 @@ import org.junit.jupiter.api.Test;
 @ExpectedLog({ExpectedLog.STORE_FAILURE, ExpectedLog.STOP_AFTER_STORE_FAILURE, ExpectedLog.SIMULATED_DISK_FAULT})
 class ClusterStoryTest {
     @Test
+    @Tag("story")
+    void allNodesConvergeForOneSeed() {
+        Seeds.one().run(seed -> new ClusterStory(seed, Flaw.none()));
+    }
+
+    @Test
+    @Tag("slow")
     void allNodesConverge() {
         run(Seeds.from(Long.getLong("cluster.seed", 1), Integer.getInteger("cluster.seeds", 30)));
     }

@@ -18,8 +18,9 @@ class GoodDayStoryTest {
 
     /** In this seed, batches and long jobs with no stated wait lead the operator as far as a skip. */
     @Test
+    @Tag("story")
     void anOrdinaryApplicationIsNeverAlarmedMovedOrHarmed() {
-        Seeds.from(5, 1).run(GoodDayStory::new, counts -> {});
+        Seeds.from(5, 1).run(GoodDayStory::new);
     }
 
     @Test

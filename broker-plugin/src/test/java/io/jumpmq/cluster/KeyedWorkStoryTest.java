@@ -195,8 +195,9 @@ class KeyedWorkStoryTest {
     }
 
     @Test
+    @Tag("story")
     void allFeaturesWorkTogetherForOneSeed() {
-        run(Seeds.from(1, 1), FREQUENT_EVENTS);
+        Seeds.from(1, 1).run(KeyedWorkStory::new);
     }
 
     @Test

@@ -13,6 +13,13 @@ class OrderedRingStoryTest {
             List.of("confirms", "ring changes", "requeues", "pauses", "crashes", "cuts", "new leaders behind a gate");
 
     @Test
+    @Tag("story")
+    void keysStayInOrderForOneSeed() {
+        Seeds.one().run(OrderedRingStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void keysStayInOrder() {
         run(Seeds.from(1, 3));
     }

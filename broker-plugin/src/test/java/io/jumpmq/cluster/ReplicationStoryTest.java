@@ -42,6 +42,13 @@ class ReplicationStoryTest {
             "wiped disks");
 
     @Test
+    @Tag("story")
+    void invariantsHoldForOneSeed() {
+        Seeds.one().run(ReplicationStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void invariantsHold() {
         run(Seeds.from(1, 6));
     }

@@ -23,6 +23,13 @@ class RingStatusStoryTest {
             StatusShard.WAITS + " across a new leader");
 
     @Test
+    @Tag("story")
+    void aWaitOfAMinuteHasARowForOneSeed() {
+        Seeds.one().run(RingStatusStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void aWaitOfAMinuteHasARow() {
         run(Seeds.from(1, 4));
     }

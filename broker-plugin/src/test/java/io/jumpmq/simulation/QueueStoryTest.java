@@ -3,6 +3,7 @@ package io.jumpmq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,10 +39,18 @@ class QueueStoryTest {
             "deliveries returned after a cancel");
 
     @Test
+    @Tag("story")
+    void aQueueWithAnyMixOfFeaturesBehavesLikeTheModelForOneSeed() {
+        Seeds.one().run(QueueStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void aQueueWithAnyMixOfFeaturesBehavesLikeTheModel() {
         run(Seeds.from(1, 20));
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(
             longs = {

@@ -24,8 +24,21 @@ public record Seeds(long first, int count) {
                 : new Seeds(chosen, Integer.getInteger("seeds", 1));
     }
 
+    /**
+     * The seed of a story's test in {@code mvn verify}, which is tagged "story". Its slow tests and sweeps start at 1 or
+     * later, so no seed runs twice. The stage {@code seeds} of {@code .ci/run} gives the same test fresh seeds.
+     */
+    public static Seeds one() {
+        return from(0, 1);
+    }
+
     public LongStream stream() {
         return LongStream.range(first, first + count);
+    }
+
+    /** Runs a simulation for each seed, whichever events these seeds reach. */
+    public void run(LongFunction<Story> stories) {
+        run(stories, counts -> {});
     }
 
     /**

@@ -2,11 +2,19 @@ package io.jumpmq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link NodesStory} with many seeds. */
 class SimulatedNodesTest {
     @Test
+    @Tag("story")
+    void confirmedMessagesSurviveCrashesAndBrokenLinksForOneSeed() {
+        Seeds.one().run(NodesStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void confirmedMessagesSurviveCrashesAndBrokenLinks() {
         run(Seeds.from(1, 60));
     }

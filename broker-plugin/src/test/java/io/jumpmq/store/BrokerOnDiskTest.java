@@ -3,11 +3,19 @@ package io.jumpmq.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.simulation.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link BrokerStory} with many seeds. */
 class BrokerOnDiskTest {
     @Test
+    @Tag("story")
+    void confirmedMessagesSurviveRandomFailuresForOneSeed() {
+        Seeds.one().run(BrokerStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void confirmedMessagesSurviveRandomFailures() {
         run(Seeds.from(1, 60));
     }

@@ -30,6 +30,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -126,10 +127,22 @@ class DelayStoryTest implements QueueOutput, DelayOutput {
     private int published;
     private MessageQueue queue = start();
 
+    static LongStream oneSeed() {
+        return Seeds.one().stream();
+    }
+
     static LongStream seeds() {
         return Seeds.from(1, 30).stream();
     }
 
+    @Tag("story")
+    @ParameterizedTest(name = "-Dseed={0}")
+    @MethodSource("oneSeed")
+    void messagesLeaveInDueOrderForOneSeed(long seed) {
+        messagesLeaveInDueOrderAndNeverEarly(seed);
+    }
+
+    @Tag("slow")
     @ParameterizedTest(name = "-Dseed={0}")
     @MethodSource("seeds")
     void messagesLeaveInDueOrderAndNeverEarly(long seed) {

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,11 +19,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ElasticStoryTest {
     @Test
+    @Tag("story")
+    void theInvariantsHoldForOneSeed() {
+        Seeds.one().run(ElasticStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void theInvariantsHoldThroughThousandsOfMembershipEvents() {
         run(Seeds.from(1, 30), 5_000);
     }
 
     /** The first seed stops a whole bucket for lack of memory. In the others, a fatal message yields its tenant's trial. */
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(longs = {200_004, 200_146, 200_176})
     void theInvariantsHoldInRareStates(long seed) {
@@ -30,6 +39,13 @@ class ElasticStoryTest {
     }
 
     @Test
+    @Tag("story")
+    void nothingIsOvertakenWithoutABoundForOneSeed() {
+        Seeds.one().run(OvertakingStory::new);
+    }
+
+    @Test
+    @Tag("slow")
     void nothingIsOvertakenWithoutABound() {
         runUnderBacklogs(Seeds.from(1, 40));
     }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,13 @@ import org.junit.jupiter.api.Test;
  */
 class KeyChangeStoryTest {
     @Test
+    @Tag("story")
+    void everyKeyStaysInOrderAndNoMessageIsLostForOneSeed() {
+        Seeds.one().run(Run::new);
+    }
+
+    @Test
+    @Tag("slow")
     void everyKeyStaysInOrderAndNoMessageIsLost() {
         Seeds.from(1, 300).run(Run::new, counts -> {
             System.out.println(counts);

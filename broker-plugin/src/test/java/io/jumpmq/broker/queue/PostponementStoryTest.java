@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -30,6 +31,13 @@ import org.junit.jupiter.api.Test;
  */
 class PostponementStoryTest {
     @Test
+    @Tag("story")
+    void postponementsHoldAndStopNoOtherKeyForOneSeed() {
+        Seeds.one().run(Run::new);
+    }
+
+    @Test
+    @Tag("slow")
     void postponementsHoldAndStopNoOtherKey() {
         Seeds.from(1, 100).run(Run::new, counts -> {
             System.out.println(counts);

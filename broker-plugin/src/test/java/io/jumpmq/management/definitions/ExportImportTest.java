@@ -323,6 +323,12 @@ class ExportImportTest {
     }
 
     @Test
+    @Tag("story")
+    void randomDefinitionsSurviveAnExportAndAnImportForOneSeed() {
+        Seeds.one().run(DefinitionsStory::new);
+    }
+
+    @Test
     @Tag("slow")
     void randomDefinitionsSurviveAnExportAndAnImport() {
         Seeds.from(1, 30).run(DefinitionsStory::new, counts -> {

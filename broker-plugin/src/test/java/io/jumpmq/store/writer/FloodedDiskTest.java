@@ -28,6 +28,12 @@ class FloodedDiskTest {
     private static final int MESSAGE = 1_500;
 
     @Test
+    @Tag("story")
+    void aPurgeUnblocksPublishersForOneSeed() {
+        Seeds.one().run(FloodedDiskStory::new);
+    }
+
+    @Test
     @Tag("slow")
     void aPurgeUnblocksPublishersAfterAFloodOrAnotherProgramHasFilledTheDisk() {
         Seeds.from(1, 300)
