@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The stages of .ci/run, whose first lines describe them. Each runs in a subshell, in the copy of the tree.
-: "${checkout:?}" "${scratch:?}"
+: "${checkout:?}" "${scratch:?}" "${gate_stages:?}"
 # shellcheck source=tools.bash
 source .ci/tools.bash
 
@@ -34,7 +34,7 @@ stage_lint() {
     install_promtool
     install_conda "$tools/actionlint" actionlint actionlint=1.7.12
     install_npm "$tools/eslint" eslint@10.17.0 @eslint/js@10.0.1 globals@17.15.1
-    local file shell=() javascript=()
+    local file jobs shell=() javascript=()
     while IFS= read -r file; do
         case $file in
         *.js | *.mjs | *.cjs) javascript+=("$file") ;;
@@ -49,6 +49,8 @@ stage_lint() {
     NODE_PATH=$tools/eslint/node_modules "$tools/eslint/node_modules/.bin/eslint" \
         --config .ci/eslint.config.cjs --max-warnings 0 "${javascript[@]}"
     "$tools/actionlint/bin/actionlint" .github/workflows/*.yml
+    jobs=$(printf '"%s", ' "${gate_stages[@]}")
+    grep -qF "[${jobs%, }]" .github/workflows/ci.yml || fail "ci.yml must list the gate's stages as [${jobs%, }]"
     "$tools/prometheus/usr/bin/promtool" test rules broker-plugin/src/test/prometheus/jumpmq-alerts-test.yml
     # At a low priority, because tests run meanwhile. This also compiles the benchmarks, and lists them.
     # "verify" compiles with the oldest JDK, and this with the newest, whose compiler has more warnings.
@@ -92,6 +94,25 @@ stage_long() {
 
 stage_timed-long() {
     verify_profile timed -pl broker-plugin -am '-Dincluded.tests=timed & (sweep | long)' -Dexcluded.tests= -Dcluster.skip=true
+}
+
+# Each story has a test with the tag "story", which takes any seeds.
+stage_seeds() {
+    local count=${SEEDS:-100} first=${FIRST_SEED:-$((1000000 + SRANDOM % 1000000000))} story known stories
+    [[ $count =~ ^[1-9][0-9]{0,5}$ ]] || fail "SEEDS must be a number from 1 to 999999, but is '$count'"
+    [[ $first =~ ^(0|[1-9][0-9]{0,17})$ ]] || fail "FIRST_SEED must be a number of up to 18 digits, but is '$first'"
+    mapfile -t known < <(git grep -lF '@Tag("story")' -- '*Test.java' | xargs basename --suffix=.java)
+    read -ra stories <<<"${STORIES:-${known[*]}}"
+    for story in "${stories[@]}"; do
+        contains "$story" "${known[@]}" || fail "unknown story '$story'; choose from: ${known[*]}"
+    done
+    local seeds="Seeds $first to $((first + count - 1)). To repeat them: FIRST_SEED=$first SEEDS=$count"
+    seeds+="${STORIES:+ STORIES=${STORIES@Q}} .ci/run seeds"
+    echo "$seeds"
+    # shellcheck disable=SC2064 # The variable is local. The line also ends the output, which a failed run repeats.
+    trap "echo ${seeds@Q}" EXIT
+    run_all_tests "${maven[@]}" test -Plong -pl broker-plugin -am -Dsurefire.failIfNoSpecifiedTests=false \
+        "-Dtest=$(IFS=, && echo "${stories[*]}")" -Dincluded.tests=story -Dtest.timeout=24h "-Dseed=$first" "-Dseeds=$count"
 }
 
 stage_races() {

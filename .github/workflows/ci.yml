@@ -1,4 +1,5 @@
-# Runs the gate for each change, and all stages each week and on request. The top of .ci/run describes the stages.
+# Runs the gate for each change, with a job for each of its stages. Each week and on request, one job runs all stages, and
+# another runs the stories with fresh seeds. The top of .ci/run describes the stages.
 # For a tag, it runs the gate and then builds the release. It keeps the files with the run, and publishes nothing.
 name: CI
 
@@ -21,7 +22,15 @@ concurrency:
 
 jobs:
   run:
-    name: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || 'gate' }}
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # The stage "lint" compares the second list with the gate in .ci/run.
+        stage: >-
+          ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+          && '["all", "seeds"]'
+          || '["lint", "verify", "slow", "rabbitmq", "tarball", "timed"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     container:
@@ -33,7 +42,7 @@ jobs:
         shell: bash
     env:
       LANG: C.UTF-8
-      STAGES: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'all' || '' }}
+      STAGE: ${{ matrix.stage }}
     steps:
       # This comes first, because the checkout fetches no history without git. .ci/run installs its other tools.
       - name: Install git, the JDK and Maven
@@ -52,30 +61,33 @@ jobs:
         with:
           node-version: 22
 
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
 
-      # Maven takes root's home directory from /etc/passwd, and not from the runner's HOME.
-      - uses: actions/cache@v4
+      # Maven takes root's home directory from /etc/passwd, and not from the runner's HOME. Each stage has its own
+      # key, because the stages download different artifacts, and only the first job to finish could save a shared one.
+      - uses: actions/cache@v5
         with:
           path: /root/.m2/repository
-          key: maven-${{ hashFiles('**/pom.xml') }}
-          restore-keys: maven-
+          key: maven-${{ matrix.stage }}-${{ hashFiles('**/pom.xml') }}
+          restore-keys: |
+            maven-${{ matrix.stage }}-
+            maven-
 
       # This limit is below the job's, so that a run that hangs still keeps its reports.
-      - name: Run the stages
-        timeout-minutes: ${{ env.STAGES == 'all' && 300 || 90 }}
-        run: .ci/run ${STAGES:+"$STAGES"}
+      - name: Run the stage
+        timeout-minutes: ${{ (matrix.stage == 'all' || matrix.stage == 'seeds') && 300 || 90 }}
+        run: .ci/run "$STAGE"
 
       - name: Keep JumpMQ's own jars out of the cache
         run: rm -rf /root/.m2/repository/io/jumpmq
 
       - name: Keep the logs and the test reports
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
-          name: reports-${{ github.run_attempt }}
+          name: reports-${{ matrix.stage }}-${{ github.run_attempt }}
           retention-days: 14
           path: |
             target/ci/logs
@@ -119,7 +131,7 @@ jobs:
           fi
 
       - name: Keep the release
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: jumpmq-${{ github.ref_name }}
           path: target/release
