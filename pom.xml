@@ -38,10 +38,8 @@
     <included.tests />
     <excluded.tests>slow | sweep | long | timed</excluded.tests>
     <slow.skip>true</slow.skip>
-    <!-- Three forks keep two cores busy. More would only bring each test nearer to its timeouts. -->
-    <failsafe.forks>3</failsafe.forks>
-    <!-- The build warns of each test that takes longer. The profiles for slow tests have no such limit. -->
-    <test.warning.seconds>30</test.warning.seconds>
+    <!-- The build warns of each test class that takes more CPU time. The profiles that run slow tests have no such limit. -->
+    <test.warning.seconds>5</test.warning.seconds>
     <!-- These two only end a hang. The second also ends a loop that ignores interrupts. -->
     <test.timeout>15m</test.timeout>
     <fork.timeout.seconds>3600</fork.timeout.seconds>
@@ -533,6 +531,7 @@
             <excludedGroups>${excluded.tests}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
+              <cpu.times>${project.build.directory}/cpu-times</cpu.times>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
@@ -544,13 +543,13 @@
           <version>${failsafe-plugin.version}</version>
           <configuration>
             <!-- Most of them wait for processes that were killed or cut off. In this order no long one comes last. -->
-            <forkCount>${failsafe.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <groups>${included.tests}</groups>
             <excludedGroups>${excluded.tests}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${fork.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
+              <cpu.times>${project.build.directory}/cpu-times</cpu.times>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
@@ -616,8 +615,8 @@
   <profiles>
     <profile>
       <!--
-        mvn -Pquick: for daily work; with -Dtest=NAME, one class. It compiles only the files that have changed, and runs one
-        seed of each story. Of the broker's tests, it runs those that its pom lists.
+        mvn -Pquick -Dtest=NAME: one class or package. It compiles only the files that have changed, and gives each randomized
+        test one seed. Without -Dtest, it runs the unit tests that "mvn verify" runs in the ring and the broker.
       -->
       <id>quick</id>
       <properties>
@@ -734,6 +733,7 @@
       </activation>
       <properties>
         <excluded.tests>long</excluded.tests>
+        <test.warning.seconds>none</test.warning.seconds>
         <quick.api.phase>package</quick.api.phase>
       </properties>
     </profile>
@@ -747,6 +747,7 @@
       </activation>
       <properties>
         <excluded.tests>long</excluded.tests>
+        <test.warning.seconds>none</test.warning.seconds>
       </properties>
     </profile>
     <profile>

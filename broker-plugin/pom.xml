@@ -15,8 +15,9 @@
   <properties>
     <dist.directory>${project.build.directory}/dist</dist.directory>
     <jumpmq.jar>${project.build.directory}/jumpmq.jar</jumpmq.jar>
+    <!-- build-helper-maven-plugin computes this number below. -DforkCount=N overrides it. -->
+    <forkCount>${bounded.forks}</forkCount>
     <!-- Most tests wait for sockets and processes, and run much code a few times: the second compiler would take half of the CPU. -->
-    <forkCount>4</forkCount>
     <test.compiler>-XX:TieredStopAtLevel=${short.tests.tier}</test.compiler>
     <!-- Whether the conformance and HTTP tests run again on three nodes, and a tag expression that selects among them. -->
     <cluster.skip>${slow.skip}</cluster.skip>
@@ -223,6 +224,33 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <!-- Three forks keep two cores busy. More would only bring each test nearer to its timeouts. -->
+            <id>forks-by-cores</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>cpu-count</goal>
+            </goals>
+            <configuration>
+              <cpuCount>forks.by.cores</cpuCount>
+              <factor>1.5</factor>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- At most six, because each fork may fill a heap of 2 GB, and takes one of the few ranges of ports in Ports. -->
+            <id>bounded-forks</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>regex-property</goal>
+            </goals>
+            <configuration>
+              <name>bounded.forks</name>
+              <value>${forks.by.cores}</value>
+              <regex>^([7-9]|\d{2,})$</regex>
+              <replacement>6</replacement>
+              <failIfNoMatch>false</failIfNoMatch>
+            </configuration>
+          </execution>
           <execution>
             <id>testing</id>
             <goals>
@@ -711,8 +739,6 @@
       </build>
     </profile>
     <profile>
-      <!-- The cores, the sessions and the settings, without their longest randomized tests; the unit tests of the store,
-           replication, the watchdog and management; the layers, the stories and the release guards. -->
       <id>quick</id>
       <build>
         <plugins>
@@ -741,33 +767,6 @@
               <systemPropertyVariables>
                 <seeds>1</seeds>
               </systemPropertyVariables>
-              <includes>
-                <include>io/jumpmq/architecture/*Test.java</include>
-                <include>io/jumpmq/app/cluster/*Test.java</include>
-                <include>io/jumpmq/app/watchdog/*Test.java</include>
-                <include>io/jumpmq/broker/**/*Test.java</include>
-                <include>io/jumpmq/cluster/replication/*Test.java</include>
-                <include>io/jumpmq/config/**/*Test.java</include>
-                <include>io/jumpmq/management/*/**/*Test.java</include>
-                <include>io/jumpmq/metrics/**/*Test.java</include>
-                <include>io/jumpmq/plugin/**/*Test.java</include>
-                <include>io/jumpmq/release/*Test.java</include>
-                <include>io/jumpmq/security/**/*Test.java</include>
-                <include>io/jumpmq/session/**/*Test.java</include>
-                <include>io/jumpmq/store/*/*Test.java</include>
-                <include>io/jumpmq/value/**/*Test.java</include>
-                <include>**/*StoryTest.java</include>
-                <include>**/BrokerOnDiskTest.java</include>
-                <include>**/SimulatedNodesTest.java</include>
-                <include>**/OldStoreTest.java</include>
-                <include>**/Released*Test.java</include>
-              </includes>
-              <excludes>
-                <exclude>**/*FuzzTest.java</exclude>
-                <exclude>**/*ModelTest.java</exclude>
-                <exclude>**/UnackedDeliveriesTest.java</exclude>
-                <exclude>**/WaitingExchangeTest.java</exclude>
-              </excludes>
             </configuration>
           </plugin>
         </plugins>
@@ -811,7 +810,6 @@
       <id>timed</id>
       <properties>
         <forkCount>1</forkCount>
-        <failsafe.forks>1</failsafe.forks>
         <cluster.skip>false</cluster.skip>
         <cluster.tests>timed</cluster.tests>
       </properties>

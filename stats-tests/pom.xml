@@ -37,6 +37,17 @@
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>testing</id>
+            <goals>
+              <goal>add-test-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>${project.basedir}/../exchange-core/src/testing/java</source>
+              </sources>
+            </configuration>
+          </execution>
+          <execution>
             <!-- The benchmarks' tables and chart need only the JDK, so every build tests them. -->
             <id>report</id>
             <goals>

@@ -14,16 +14,22 @@ import org.xml.sax.helpers.DefaultHandler;
 
 /**
  * Prints the slowest test classes of a Maven run. Arguments: the instant when the run began, and build directories. With
- * {@code -Dtests.required=true}, it fails if no test has run. With {@code -Dwarning.seconds=N}, it warns of each test
- * that took longer.
+ * {@code -Dtests.required=true}, it fails if no test has run. With {@code -Dwarning.seconds=N}, it warns of each class
+ * that took more CPU time, as {@code io.jumpmq.testing.CpuTimes} has recorded it.
  */
 public final class SlowestTests extends DefaultHandler {
     private static final int SHOWN = 10;
+    private static final int SHOWN_METHODS = 3;
+    private static final Comparator<Timing> SLOWEST_FIRST =
+            Comparator.comparingDouble(Timing::seconds).reversed();
 
     private record Timing(double seconds, String name) {}
 
-    private final List<Timing> classes = new ArrayList<>();
-    private final List<Timing> tests = new ArrayList<>();
+    private record CpuTime(Timing testClass, List<Timing> methods) {}
+
+    private final List<Timing> elapsedTimes = new ArrayList<>();
+    private final List<CpuTime> cpuTimes = new ArrayList<>();
+    private boolean hasRunTests;
 
     private SlowestTests() {}
 
@@ -32,11 +38,15 @@ public final class SlowestTests extends DefaultHandler {
         SlowestTests timings = new SlowestTests();
         SAXParser parser = SAXParserFactory.newInstance().newSAXParser();
         for (int i = 1; i < arguments.length; i++) {
-            for (Path report : reportsSince(began, Path.of(arguments[i]))) {
+            Path buildDirectory = Path.of(arguments[i]);
+            for (Path report : filesSince(began, buildDirectory, "TEST-.*\\.xml")) {
                 parser.parse(report.toFile(), timings);
             }
+            for (Path file : filesSince(began, buildDirectory.resolve("cpu-times"), ".*\\.tsv")) {
+                timings.cpuTimes.add(readCpuTime(file));
+            }
         }
-        if (!timings.tests.isEmpty()) {
+        if (timings.hasRunTests) {
             timings.printClasses();
             timings.warn(Integer.getInteger("warning.seconds", Integer.MAX_VALUE));
         } else if (Boolean.getBoolean("tests.required")) {
@@ -48,51 +58,60 @@ public final class SlowestTests extends DefaultHandler {
     @Override
     public void startElement(String uri, String localName, String element, Attributes attributes) {
         if (element.equals("testsuite")) {
-            classes.add(new Timing(secondsOf(attributes), attributes.getValue("name")));
+            double seconds = Double.parseDouble(attributes.getValue("time").replace(",", ""));
+            elapsedTimes.add(new Timing(seconds, attributes.getValue("name")));
         } else if (element.equals("testcase")) {
-            String name = attributes.getValue("classname") + "." + attributes.getValue("name");
-            tests.add(new Timing(secondsOf(attributes), name));
+            hasRunTests = true;
         }
     }
 
-    private static double secondsOf(Attributes attributes) {
-        return Double.parseDouble(attributes.getValue("time").replace(",", ""));
+    private static CpuTime readCpuTime(Path file) throws IOException {
+        List<Timing> timings = Files.readAllLines(file).stream()
+                .map(line -> line.split("\t", 2))
+                .map(fields -> new Timing(Long.parseLong(fields[0]) / 1000.0, fields[1]))
+                .toList();
+        return new CpuTime(timings.get(0), timings.subList(1, timings.size()));
     }
 
     private void printClasses() {
-        double total = classes.stream().mapToDouble(Timing::seconds).sum();
-        System.out.printf(Locale.ROOT, "The slowest of %d test classes (%.0f s in all):%n", classes.size(), total);
-        slowestFirst(classes)
-                .limit(SHOWN)
-                .forEach(timing -> System.out.printf(Locale.ROOT, "%7.1f s  %s%n", timing.seconds(), timing.name()));
+        double total = elapsedTimes.stream().mapToDouble(Timing::seconds).sum();
+        System.out.printf(Locale.ROOT, "The slowest of %d test classes (%.0f s in all):%n", elapsedTimes.size(), total);
+        elapsedTimes.stream().sorted(SLOWEST_FIRST).limit(SHOWN).forEach(SlowestTests::print);
     }
 
     private void warn(int limitSeconds) {
-        slowestFirst(tests)
-                .filter(timing -> timing.seconds() > limitSeconds)
-                .forEach(timing -> System.out.printf(
+        cpuTimes.sort(Comparator.comparing(CpuTime::testClass, SLOWEST_FIRST));
+        for (CpuTime time : cpuTimes) {
+            if (time.testClass().seconds() > limitSeconds) {
+                System.out.printf(
                         Locale.ROOT,
-                        "[WARNING] %s took %.0f s, which is over %d s: make it faster, or tag it \"slow\"%n",
-                        timing.name(),
-                        timing.seconds(),
-                        limitSeconds));
-    }
-
-    private static Stream<Timing> slowestFirst(List<Timing> timings) {
-        return timings.stream()
-                .sorted(Comparator.comparingDouble(Timing::seconds).reversed());
-    }
-
-    private static List<Path> reportsSince(Instant began, Path buildDirectory) throws IOException {
-        if (Files.notExists(buildDirectory)) {
-            return List.of(); // The run has left out this module.
+                        "[WARNING] %s took %.1f s of CPU time, which is over %d s. Make it faster, or tag its"
+                                + " costliest tests \"slow\":%n",
+                        time.testClass().name(),
+                        time.testClass().seconds(),
+                        limitSeconds);
+                time.methods().stream()
+                        .sorted(SLOWEST_FIRST)
+                        .limit(SHOWN_METHODS)
+                        .forEach(SlowestTests::print);
+            }
         }
-        try (Stream<Path> reports = Files.find(
-                buildDirectory,
+    }
+
+    private static void print(Timing timing) {
+        System.out.printf(Locale.ROOT, "%7.1f s  %s%n", timing.seconds(), timing.name());
+    }
+
+    private static List<Path> filesSince(Instant began, Path directory, String namePattern) throws IOException {
+        if (Files.notExists(directory)) {
+            return List.of(); // The run has left out this module, or its tests.
+        }
+        try (Stream<Path> files = Files.find(
+                directory,
                 2,
-                (file, attributes) -> file.getFileName().toString().matches("TEST-.*\\.xml")
+                (file, attributes) -> file.getFileName().toString().matches(namePattern)
                         && !attributes.lastModifiedTime().toInstant().isBefore(began))) {
-            return reports.toList();
+            return files.toList();
         }
     }
 }
