@@ -488,7 +488,7 @@
             <!-- The profile "pit" has an execution for each subject. A module skips the subjects of the other modules. -->
             <skip>true</skip>
             <parseSurefireConfig>false</parseSurefireConfig>
-            <excludedGroups>slow,sweep,long</excludedGroups>
+            <excludedGroups>slow,story,sweep,long</excludedGroups>
             <excludedMethods>toString</excludedMethods>
             <!-- The default mutators remove no assignment to a field, such as one that resets a flag. -->
             <mutators>DEFAULTS,EXPERIMENTAL_MEMBER_VARIABLE</mutators>
