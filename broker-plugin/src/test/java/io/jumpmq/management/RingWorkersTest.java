@@ -113,6 +113,7 @@ class RingWorkersTest extends BrokerScene {
                 .containsPattern("\n(127.0.0.1:\\d+) +\\1 +0.0%  - +q4\n")
                 .containsPattern("\nline\uFFFDbreak\uFFFD\\[2J .* q1, q2\n")
                 .contains("Note: The worker 'first' has 4 of the 4 queues, while others stand by.")
+                .contains("only if the workers acknowledge each message after processing it.")
                 .contains(
                         "\n  jumpmq ctl set_policy spread-orders '^orders$' '{\"spread-consumers\":true}' --apply-to exchanges\n");
         assertThat(Api.json(run("ring show orders --format json")).path("workers"))
@@ -201,6 +202,23 @@ class RingWorkersTest extends BrokerScene {
         declare(choice.equals("argument") ? Map.of("x-spread-consumers", false) : Map.of());
         subscribe(connect("guest", "first"), choice.equals("priority") ? 10 : 0, QUEUES);
         subscribe(connect("guest", "second"), 0, QUEUES);
+
+        assertThat(workers(api).connections()).extracting(Worker::share).containsExactly(1.0, 0.0);
+        assertThat(workers(api).note()).isNull();
+    }
+
+    @Test
+    void queuesThatAnotherRingSpreadsCauseNoNote() throws Exception {
+        declare(Map.of());
+        startTwoWorkers();
+        followTheNote();
+        List<String> ofOneWorker = workers(api).connections().get(0).activeQueues();
+        ring = "refunds";
+        Channel channel = connect("guest", "publisher");
+        channel.exchangeDeclare(ring, "x-consistent-hash");
+        for (String queue : ofOneWorker) {
+            channel.queueBind(queue, ring, "1");
+        }
 
         assertThat(workers(api).connections()).extracting(Worker::share).containsExactly(1.0, 0.0);
         assertThat(workers(api).note()).isNull();

@@ -39,6 +39,11 @@ public final class RingQueues {
         return behind(exchange, List.of(exchange));
     }
 
+    /** Whether any ring spreads the queue's consumers. */
+    boolean isSpread(QueueRecord queue) {
+        return node.broker().queues().spread().placeOf(queue) != null;
+    }
+
     /** The sorted names of the queues behind all destination exchanges of a ring. */
     List<String> indirectNames(ExchangeRecord ring) {
         return behind(ring, RingTopology.exchanges(ring)).stream()

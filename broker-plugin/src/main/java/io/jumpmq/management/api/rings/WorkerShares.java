@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntPredicate;
 
 /** Merges the {@link WorkersPart}s of all nodes and routers, and tells how the workers share a ring's queues. */
@@ -110,21 +111,24 @@ final class WorkerShares {
     /**
      * The worker that has more than half of the queues only because it subscribed first. On each of these queues, another worker
      * stands by with the same priority, and has so much less that spreading the consumers would give it more.
+     *
+     * @param spread the queues whose worker a ring has chosen, so that the order of subscription does not matter
      */
-    Optional<RingWorkers.Worker> withMostQueues() {
+    Optional<RingWorkers.Worker> withMostQueues(Set<String> spread) {
         return workers.stream()
                 .max(Comparator.comparingInt(worker -> worker.active.cardinality()))
-                .filter(busiest -> 2 * sharable(busiest).cardinality() > queues.size())
+                .filter(busiest -> 2 * sharable(busiest, spread).cardinality() > queues.size())
                 .map(this::document);
     }
 
     /** Evenly spread shares differ by up to one queue's weight. */
-    private BitSet sharable(Worker busiest) {
+    private BitSet sharable(Worker busiest, Set<String> spread) {
         long evenWeight = weight(busiest) - Arrays.stream(weights).max().orElse(0);
         BitSet wanted = new BitSet();
         workers.stream()
                 .filter(other -> weight(other) < evenWeight)
                 .forEach(other -> wanted.or(both(other.standby, other.candidate)));
+        spread.stream().map(indexes::get).forEach(wanted::clear);
         return both(wanted, both(busiest.active, busiest.candidate));
     }
 

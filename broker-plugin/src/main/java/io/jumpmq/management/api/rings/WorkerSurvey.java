@@ -19,6 +19,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ final class WorkerSurvey {
     /** Of the queues that have a single active consumer. A queue behind exchanges has the weight of those that lead to it. */
     private final Map<QueueRecord, Integer> weights = new LinkedHashMap<>();
 
+    /** The names of those queues that this ring or another already spreads. */
+    private final Set<String> spread;
+
     WorkerSurvey(Call call, RingState<RingMember> ring, RingQueues queues) {
         this.call = call;
         this.bucketCount = ring.bucketCount();
@@ -46,6 +51,10 @@ final class WorkerSurvey {
                 .forEach((member, weight) -> queuesOf(member, queues)
                         .filter(queue -> queue.settings().singleActiveConsumer() && !queue.isElastic())
                         .forEach(queue -> weights.merge(queue, weight, Integer::sum)));
+        this.spread = weights.keySet().stream()
+                .filter(queues::isSpread)
+                .map(QueueRecord::name)
+                .collect(Collectors.toSet());
     }
 
     private static Stream<QueueRecord> queuesOf(RingMember member, RingQueues queues) {
@@ -114,7 +123,7 @@ final class WorkerSurvey {
         WorkerShares shares = new WorkerShares(byName, bucketCount, parts);
         // The missing workers could have higher priorities, and a cluster with an earlier release refuses the policy.
         RingWorkers.Note note = unreported.isEmpty()
-                ? shares.withMostQueues()
+                ? shares.withMostQueues(spread)
                         .flatMap(busiest -> SpreadAdvice.of(call, ring, busiest, weights.size()))
                         .orElse(null)
                 : null;

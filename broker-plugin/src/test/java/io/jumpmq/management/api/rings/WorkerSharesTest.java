@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +62,7 @@ class WorkerSharesTest {
                 part(queues, 0, active, IntStream.of(1)),
                 part(queues, secondPriority, Map.of(), IntStream.of(2)));
 
-        assertThat(shares.withMostQueues().isPresent()).isEqualTo(isNoted);
+        assertThat(shares.withMostQueues(Set.of()).isPresent()).isEqualTo(isNoted);
     }
 
     @Test
