@@ -75,6 +75,7 @@
       <includes>
         <include>*.md</include>
         <include>LICENSE</include>
+        <include>.github/SECURITY.md</include>
         <include>docs/**</include>
         <include>exchange-core/README.md</include>
         <include>stats-tests/*.md</include>

@@ -57,7 +57,7 @@ final class DebianDocuments {
                 write(documents.resolve(root.relativize(file)), Files.readAllBytes(file));
             }
         }
-        for (String page : List.of("README.md", "ARCHITECTURE.md", "CHANGELOG.md")) {
+        for (String page : List.of("README.md", "ARCHITECTURE.md", "CHANGELOG.md", ".github/SECURITY.md")) {
             write(documents.resolve(page), Files.readAllBytes(root.resolve(page)));
         }
     }

@@ -1,10 +1,11 @@
 package io.jumpmq.docs;
 
-import static com.rabbitmq.client.MessageProperties.PERSISTENT_BASIC;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.app.JumpMq;
 import java.util.Map;
 
@@ -12,10 +13,12 @@ import java.util.Map;
 final class ReadmeExample {
     private ReadmeExample() {}
 
-    static void declareElastic(Channel channel, byte[] body) throws Exception {
+    static void declareElastic(Channel channel) throws Exception {
         // In README.md
         channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-word", 1));
-        channel.basicPublish("jobs", "acme.order-17", PERSISTENT_BASIC, body);
+        channel.exchangeDeclare("jobs", "fanout", true);
+        channel.queueBind("jobs", "jobs", "");
+        channel.basicPublish("jobs", "acme.order-17", MessageProperties.PERSISTENT_BASIC, "created".getBytes(UTF_8));
         // End.
     }
 

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -43,6 +44,8 @@ class ReadmeIT {
 
     /** Commands whose numbers depend on the machine. Only their words are compared. */
     private static final Pattern MEASURED = Pattern.compile("\\./jumpmq (server|perf|demo) .*");
+
+    private static final Pattern WORKERS_EVENT = Pattern.compile("^worker-\\d: ");
 
     /** A command, and the lines that are shown below it. */
     record Example(String command, List<String> shown) {
@@ -90,9 +93,47 @@ class ReadmeIT {
         List<Example> tour = examples("README.md");
         assertThat(tour).hasSizeGreaterThan(6);
 
-        follow(tour);
+        startServer();
+        ProcessBuilder bash = shell("bash", folder.resolve("bash.log"));
+        try (Terminal terminal = new Terminal(bash, folder, Duration.ofSeconds(PATIENCE_SECONDS))) {
+            for (Example step : tour) {
+                follow(step, terminal);
+            }
+            assertThat(terminal.run("./jumpmq problems")).contains("No problems.");
+        }
+    }
 
-        assertThat(run(new Example("./jumpmq problems", List.of()))).contains("No problems.");
+    private void follow(Example step, Terminal terminal) throws Exception {
+        List<String> events =
+                step.shown().stream().filter(WORKERS_EVENT.asPredicate()).toList();
+        List<String> own =
+                step.shown().stream().filter(line -> !events.contains(line)).toList();
+        Example example = new Example(step.command(), own);
+        ConditionFactory soon =
+                await().atMost(Duration.ofSeconds(PATIENCE_SECONDS)).pollInterval(Duration.ofSeconds(1));
+        if (step.command().startsWith("./jumpmq ring show")) { // The workers get their shares within seconds.
+            soon.untilAsserted(() ->
+                    compare(new Example(step.command(), anyWorker(own)), anyWorker(terminal.run(step.command()))));
+        } else {
+            compare(example, terminal.run(here(step.command())));
+        }
+        if (!events.isEmpty()) {
+            soon.until(() -> eventsOf(terminal).size() >= events.size());
+            assertThat(anyWorker(eventsOf(terminal))).isEqualTo(anyWorker(events));
+        }
+    }
+
+    private static List<String> eventsOf(Terminal terminal) throws IOException {
+        return terminal.outputOfJobs().stream()
+                .filter(WORKERS_EVENT.asPredicate())
+                .toList();
+    }
+
+    /** Which worker gets which queues depends on their connections. */
+    private static List<String> anyWorker(List<String> lines) {
+        return lines.stream()
+                .map(line -> line.replaceAll("worker-\\d|:\\d{4,5} +|q\\d, q\\d", "#"))
+                .toList();
     }
 
     @Test
@@ -106,12 +147,16 @@ class ReadmeIT {
         follow(examples);
     }
 
-    /** Starts a server, as the README's first command does, and then runs the examples. */
-    private void follow(List<Example> examples) throws Exception {
+    /** Starts a server, as the README's first command does. */
+    private void startServer() throws Exception {
         for (String name : List.of("jumpmq", "docs", "broker-plugin", "stats-tests")) {
             Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
         }
         server = start(new Example("./jumpmq server", List.of()));
+    }
+
+    private void follow(List<Example> examples) throws Exception {
+        startServer();
         for (Example example : examples) {
             if (example.isServer()) {
                 stop();
@@ -149,6 +194,7 @@ class ReadmeIT {
      */
     private String here(String command) {
         return command.replace("chi-squared/run", "chi-squared/run -Dtest=SeedIndependenceTest")
+                .replace("jumpmq demo", "jumpmq demo --uri amqp://localhost")
                 .replaceAll("localhost:5672\\b", "localhost:" + amqp)
                 .replaceAll("amqp://localhost(?!:)", "amqp://localhost:" + amqp)
                 .replaceAll("localhost:15672\\b", "localhost:" + http)
@@ -169,9 +215,8 @@ class ReadmeIT {
 
     private List<String> run(Example example) throws Exception {
         Path out = Files.createTempFile(folder, "command", ".log");
-        Path in = Files.writeString(folder.resolve("in"), "y\n");
-        Process process =
-                shell(example.command(), out).redirectInput(in.toFile()).start();
+        Process process = shell(example.command(), out).start();
+        process.getOutputStream().close(); // A command that asks for confirmation gets none.
         assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS))
                 .as(example.command())
                 .isTrue();
@@ -180,10 +225,13 @@ class ReadmeIT {
         return output.lines().map(String::strip).toList();
     }
 
-    /** Checks that the shown lines appear consecutively in the output. Three dots stand for omitted text. */
+    /** Checks that the shown lines appear consecutively in the output. Three dots stand for omitted text, which may have no warning. */
     static void compare(Example example, List<String> printed) {
-        // The answer that a user types at a prompt is not in the output, and neither is its line break.
-        String text = String.join("\n", example.shown()).strip().replaceAll("\\[y/N] y(\n|$)", "[y/N] ");
+        assertThat(printed)
+                .as("the warnings of %s", example.command())
+                .filteredOn(line -> line.startsWith("WARNING:"))
+                .isSubsetOf(example.shown());
+        String text = String.join("\n", example.shown()).strip();
         if (text.isEmpty()) {
             return;
         }

@@ -38,7 +38,7 @@ class ReadmeJavaTest {
         assertThat(code(Path.of("../README.md")))
                 .filteredOn(line -> line.startsWith("channel."))
                 .as("lines of a client's Java")
-                .hasSize(2);
+                .hasSize(4);
     }
 
     /** RingExampleIT runs this program. */
@@ -52,28 +52,19 @@ class ReadmeJavaTest {
         assertThat(code(Path.of("../docs/examples/ring/RingConsumer.java"))).containsSequence(quoted);
     }
 
-    /** {@link ReadmeIT} runs these programs. */
+    /** {@link ReadmeIT} runs this program. */
     @Test
-    void theLibrarysExamplesAreItsPrograms() throws IOException {
-        List<String> route = code(Path.of("../docs/examples/library/Route.java"));
-        List<String> statements = route.stream()
-                .filter(line -> line.endsWith(";") && !line.startsWith("import") && !line.startsWith("System"))
-                .toList();
-
-        assertThat(code(Path.of("../README.md"))).containsSequence(statements);
+    void theLibrarysExampleIsItsProgram() throws IOException {
         assertThat(code(Path.of("../exchange-core/README.md")))
                 .containsSequence(code(Path.of("../docs/examples/library/Shards.java")));
     }
 
     @Test
-    void theExampleRuns() throws Exception {
+    void theExampleRunsOnAnEmptyBroker() throws Exception {
         ReadmeExample.embed(new ConnectionFactory(), (Connection connection) -> {
             Channel channel = connection.createChannel();
-            channel.exchangeDeclare("jobs", "fanout", true);
             channel.confirmSelect();
-            ReadmeExample.declareElastic(channel, new byte[0]); // Unroutable, until the queue is bound.
-            channel.queueBind("jobs", "jobs", "");
-            ReadmeExample.declareElastic(channel, new byte[0]);
+            ReadmeExample.declareElastic(channel);
             channel.waitForConfirmsOrDie(Timeouts.MILLIS);
             assertThat(channel.messageCount("jobs")).isEqualTo(1);
         });
