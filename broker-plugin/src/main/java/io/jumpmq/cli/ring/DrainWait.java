@@ -7,12 +7,16 @@ import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.management.api.rings.document.Agreement;
+import io.jumpmq.management.api.rings.document.DrainProgress;
+import io.jumpmq.management.api.rings.document.HistoryEntry;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -69,9 +73,9 @@ final class DrainWait {
                         "--wait-drained can wait only for queues, but " + RingFile.shown(from) + " would lose keys");
             }
         }
-        for (JsonNode node : ring.nodes().path("nodes")) {
-            if (!node.hasNonNull("digest")) {
-                throw new RefusedException("node '" + node.path("name").asText()
+        for (Agreement.Node node : ring.nodes().nodes()) {
+            if (node.digest() == null) {
+                throw new RefusedException("node '" + node.name()
                         + "' is not responding, and --wait-drained needs all nodes; the ring is unchanged");
             }
         }
@@ -97,13 +101,10 @@ final class DrainWait {
     }
 
     private static long latestChange(LiveRing ring, Set<String> destinations, long upToEpoch) {
-        for (JsonNode entry : ring.history()) {
-            for (JsonNode change : entry.path("changes")) {
-                String name = RingFile.name(
-                        change.path("destination").asText(),
-                        change.path("destination_type").asText().equals("exchange"));
-                if (entry.path("epoch").asLong() <= upToEpoch && destinations.contains(name)) {
-                    return entry.path("epoch").asLong();
+        for (HistoryEntry entry : ring.history()) {
+            for (HistoryEntry.Weight change : entry.changes()) {
+                if (entry.epoch() <= upToEpoch && destinations.contains(RingFile.name(change.name()))) {
+                    return entry.epoch();
                 }
             }
         }
@@ -146,8 +147,8 @@ final class DrainWait {
         private Status poll() {
             try {
                 JsonNode known = marks == null ? ring.marks(epoch) : marks;
-                JsonNode answer = ring.drained(known);
-                marks = named(answer, "mark_outdated").isEmpty() ? known : null;
+                DrainProgress answer = ring.drained(known);
+                marks = answer.namesIn(DrainProgress.MARK_OUTDATED).isEmpty() ? known : null;
                 return Status.of(answer);
             } catch (ManagementException e) {
                 if (e.status() != HttpURLConnection.HTTP_UNAVAILABLE && e.status() != ManagementException.NO_ANSWER) {
@@ -172,36 +173,24 @@ final class DrainWait {
     }
 
     private record Status(boolean isDrained, boolean isOutage, String text) {
-        static Status of(JsonNode answer) {
-            List<String> unreachable = named(answer, "unreachable");
-            unreachable.addAll(named(answer, "mark_outdated"));
+        static Status of(DrainProgress answer) {
+            List<String> unreachable = new ArrayList<>(answer.namesIn(DrainProgress.UNREACHABLE));
+            unreachable.addAll(answer.namesIn(DrainProgress.MARK_OUTDATED));
             if (!unreachable.isEmpty()) {
                 return new Status(false, true, "cannot reach the leader of " + listed(unreachable));
             }
-            long messages = 0;
-            for (JsonNode queue : answer.path("queues")) {
-                messages += queue.path("messages").asLong();
-            }
+            long messages = answer.queues().stream()
+                    .mapToLong(queue -> Objects.requireNonNullElse(queue.messages(), 0L))
+                    .sum();
             return new Status(
-                    answer.path("drained").asBoolean(),
+                    answer.drained(),
                     false,
                     String.format(
                             Locale.ROOT,
                             "older messages left: up to %,d in %s",
                             messages,
-                            listed(named(answer, "draining"))));
+                            listed(answer.namesIn(DrainProgress.DRAINING))));
         }
-    }
-
-    /** The names of the queues in this state. */
-    private static List<String> named(JsonNode answer, String state) {
-        List<String> names = new ArrayList<>();
-        for (JsonNode queue : answer.path("queues")) {
-            if (queue.path("state").asText().equals(state)) {
-                names.add(queue.path("name").asText());
-            }
-        }
-        return names;
     }
 
     private static String listed(List<String> queues) {

@@ -1,8 +1,12 @@
 package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.api.rings.document.OrderLoss;
+import io.jumpmq.management.api.rings.document.RingOrder;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Formats an ordered ring's current and expected ring waits, in which a moved key's new queue waits for its old one.
@@ -16,44 +20,44 @@ final class OrderReport {
      * Describes the ordering state in a ring's document: the wait timeout of an ordered ring, a warning if a wait has
      * ended early and keys may be out of order, and the current waits. Empty if none of these applies.
      */
-    static String waits(JsonNode ring) {
+    static String waits(RingOrder ring) {
         StringBuilder text = new StringBuilder();
-        JsonNode lost = ring.path("lost_order");
-        if (ring.path("ordered").asBoolean()) {
+        List<OrderLoss> lost = ring.lostOrder();
+        if (ring.ordered()) {
             text.append((lost.isEmpty() ? "Changes keep each key in order. " : "The ring is ordered. ")
-                    + timeout(ring.path("ordered_timeout").asLong()));
+                    + timeout(ring.timeoutMillis()));
         }
         if (!lost.isEmpty()) {
-            JsonNode last = lost.path(0);
+            OrderLoss last = lost.get(0);
             text.append(String.format(
                     Locale.ROOT,
                     "WARNING: the ring gave up order after %s, so moved keys may have been processed out of order.%n"
                             + "Epoch %d, at %s: %s.%s%n",
                     lost.size() == 1 ? "1 change" : lost.size() + " changes",
-                    last.path("epoch").asLong(),
-                    RingHistoryCommand.time(last),
+                    last.epoch(),
+                    RingHistoryCommand.time(last.at()),
                     cause(last),
                     lost.size() == 1 ? "" : " 'jumpmq ring history' shows the earlier ones."));
         }
-        for (JsonNode wait : ring.path("waits")) {
+        for (RingOrder.Wait wait : ring.waits()) {
             text.append(String.format(
                     Locale.ROOT,
                     "%s %s for %s to settle %s from before epoch %d%s%n",
-                    names(wait.path("queues")),
-                    wait.path("queues").size() == 1 ? "waits" : "wait",
-                    RingReport.printable(wait.path("waits_for").asText()),
-                    messages(wait),
-                    wait.path("epoch").asLong(),
+                    names(wait.queues()),
+                    wait.queues().size() == 1 ? "waits" : "wait",
+                    RingReport.printable(wait.waitsFor()),
+                    messages(wait.messages()),
+                    wait.epoch(),
                     obstacle(wait)));
         }
-        if (ring.path("waits_omitted").asInt() > 0) {
-            text.append("and " + ring.path("waits_omitted") + " more waits\n");
+        if (ring.waitsOmitted() > 0) {
+            text.append("and " + ring.waitsOmitted() + " more waits\n");
         }
-        if (!ring.path("full_queues").isEmpty()) {
+        if (!ring.fullQueues().isEmpty()) {
             text.append("At the length limit, with backpressure on publishers until the wait ends: "
-                    + names(ring.path("full_queues")) + "\n");
+                    + names(ring.fullQueues()) + "\n");
         }
-        if (!ring.path("waits").isEmpty()) {
+        if (!ring.waits().isEmpty()) {
             text.append(remedies(ring))
                     .append(
                             "'jumpmq ring release' ends the waits, but moved keys may then be processed out of order.\n");
@@ -62,19 +66,17 @@ final class OrderReport {
     }
 
     /** The ways to end the oldest wait in order. Empty if its queue is unreachable. */
-    private static String remedies(JsonNode ring) {
-        return ring.path("waits")
-                .valueStream()
-                .filter(wait -> !wait.path("chained").asBoolean() && wait.hasNonNull("messages"))
+    private static String remedies(RingOrder ring) {
+        return ring.waits().stream()
+                .filter(wait -> !wait.chained() && wait.messages() != null)
                 .findFirst()
-                .map(wait -> remedies(ring, wait.path("waits_for").asText()))
+                .map(wait -> remedies(ring, wait.waitsFor()))
                 .orElse("");
     }
 
-    private static String remedies(JsonNode ring, String queue) {
-        boolean isRetiring = ring.path("retirements")
-                .valueStream()
-                .anyMatch(retirement -> retirement.path("queue").asText().equals(queue));
+    private static String remedies(RingOrder ring, String queue) {
+        boolean isRetiring = ring.retirements().stream()
+                .anyMatch(retirement -> retirement.queue().equals(queue));
         return "If " + RingReport.printable(queue) + " makes no progress, these remedies keep the order:\n"
                 + (isRetiring
                         ? "  a consumer hangs     close its connection; it may consume any queue of the ring\n"
@@ -85,11 +87,11 @@ final class OrderReport {
                 + "  a message fails      find it with 'jumpmq queues stuck', and fix the cause\n";
     }
 
-    /** Why a ring wait ended before the old queue had finished its messages, from an entry of {@code lost_order}. */
-    static String cause(JsonNode lost) {
-        String queue = RingReport.printable(lost.path("queue").asText());
+    /** Why a ring wait ended before the old queue had finished its messages. */
+    static String cause(OrderLoss lost) {
+        String queue = RingReport.printable(lost.queue());
         String wait = "the wait for " + queue;
-        return switch (lost.path("cause").asText()) {
+        return switch (lost.cause()) {
             case "released" -> "an operator released " + wait;
             case "deleted" -> queue + " was deleted with unacknowledged deliveries";
             case "moved" -> "an operator moved messages out of " + queue + " during the wait";
@@ -100,11 +102,11 @@ final class OrderReport {
         };
     }
 
-    private static String obstacle(JsonNode wait) {
-        if (wait.path("chained").asBoolean()) {
+    private static String obstacle(RingOrder.Wait wait) {
+        if (wait.chained()) {
             return "; it waits for an earlier change";
         }
-        return wait.hasNonNull("messages") ? "" : "; it is unreachable";
+        return wait.messages() != null ? "" : "; it is unreachable";
     }
 
     /** Describes the {@code wait} of a preview; empty if there is none. */
@@ -113,7 +115,8 @@ final class OrderReport {
             return "";
         }
         String pause = "The ring is ordered: queues that gain keys pause ";
-        String until = "until " + RingReport.printable(wait.path("queue").asText()) + " has settled " + messages(wait);
+        String until = "until " + RingReport.printable(wait.path("queue").asText()) + " has settled "
+                + messages(wait.hasNonNull("messages") ? wait.path("messages").asLong() : null);
         if (!wait.hasNonNull("seconds")) {
             String cause = wait.hasNonNull("messages") ? "has settled nothing recently" : "is down";
             return pause + until + ".\nThat queue " + cause + ". "
@@ -127,11 +130,10 @@ final class OrderReport {
                 + ".\n";
     }
 
-    private static String messages(JsonNode wait) {
-        long count = wait.path("messages").asLong();
-        return wait.hasNonNull("messages")
-                ? String.format(Locale.ROOT, "%,d message%s", count, count == 1 ? "" : "s")
-                : "its messages";
+    private static String messages(@Nullable Long count) {
+        return count == null
+                ? "its messages"
+                : String.format(Locale.ROOT, "%,d message%s", count, count == 1 ? "" : "s");
     }
 
     private static String timeout(long millis) {
@@ -141,9 +143,8 @@ final class OrderReport {
     }
 
     /** Lists the first few of these queues. */
-    static String names(JsonNode queues) {
-        String first =
-                queues.valueStream().limit(MAX_NAMES).map(JsonNode::asText).collect(Collectors.joining(", "));
+    static String names(List<String> queues) {
+        String first = queues.stream().limit(MAX_NAMES).collect(Collectors.joining(", "));
         return RingReport.printable(first)
                 + (queues.size() > MAX_NAMES ? " and " + (queues.size() - MAX_NAMES) + " more" : "");
     }

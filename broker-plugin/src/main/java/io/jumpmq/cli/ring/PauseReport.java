@@ -38,7 +38,10 @@ final class PauseReport {
                 key -> "is now routed to "
                         + (key.path("destinations").isEmpty()
                                 ? "another queue or none"
-                                : OrderReport.names(key.path("destinations"))),
+                                : OrderReport.names(key.path("destinations")
+                                        .valueStream()
+                                        .map(JsonNode::asText)
+                                        .toList())),
                 "A pause does not follow its key: pause it in its new queue, or resume it in the old one.\n");
         return text.isEmpty() ? "" : "\n" + text;
     }

@@ -1,6 +1,8 @@
 package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.api.rings.document.RetiringQueue;
+import io.jumpmq.management.api.rings.document.RingOrder;
 import java.util.Locale;
 
 /**
@@ -11,25 +13,24 @@ final class RetirementReport {
     private RetirementReport() {}
 
     /** A line for each retirement in a ring's document. */
-    static String running(JsonNode ring) {
+    static String running(RingOrder ring) {
         StringBuilder text = new StringBuilder();
-        ring.path("retirements").forEach(one -> text.append("Retiring " + progress(one) + "\n"));
+        ring.retirements().forEach(one -> text.append("Retiring " + progress(one) + "\n"));
         return text.isEmpty() ? "" : "\n" + text;
     }
 
     /** A warning line for each retired queue in a ring's document that has received messages since. */
-    static String stranded(JsonNode ring) {
+    static String stranded(RingOrder ring) {
         StringBuilder text = new StringBuilder();
-        for (JsonNode one : ring.path("stranded")) {
-            long messages = one.path("messages").asLong();
+        for (RingOrder.Stranded one : ring.stranded()) {
             text.append(String.format(
                     Locale.ROOT,
                     "WARNING: the retired queue %s has %,d message%s and no consumer.%s"
                             + " 'jumpmq ring drain --move' empties it.%n",
-                    RingReport.printable(one.path("queue").asText()),
-                    messages,
-                    messages == 1 ? "" : "s",
-                    expiry(one)));
+                    RingReport.printable(one.queue()),
+                    one.messages(),
+                    one.messages() == 1 ? "" : "s",
+                    expiry(one.expiryDeferred())));
         }
         return text.toString();
     }
@@ -47,31 +48,25 @@ final class RetirementReport {
                     messages,
                     messages == 1 ? "" : "s",
                     one.path("milliseconds").asLong() / 1000,
-                    expiry(one),
+                    expiry(one.path("expiry_deferred").asBoolean()),
                     one.path("command").asText()));
         }
         return text.toString();
     }
 
-    private static String expiry(JsonNode queue) {
-        return queue.path("expiry_deferred").asBoolean() ? " It does not expire until it is empty." : "";
+    private static String expiry(boolean isDeferred) {
+        return isDeferred ? " It does not expire until it is empty." : "";
     }
 
-    static String progress(JsonNode retirement) {
-        String counts = retirement.hasNonNull("messages")
-                ? String.format(
-                        Locale.ROOT,
-                        ": %,d moved, %,d left",
-                        retirement.path("moved").asLong(),
-                        retirement.path("messages").asLong())
-                : "";
-        String obstacle = retirement.hasNonNull("obstacle")
-                ? "; waiting because " + retirement.path("obstacle").asText()
-                : "";
-        String bind =
-                retirement.path("bind_deferred").asBoolean() ? "; it was bound again, and returns afterwards" : "";
-        String expiry = retirement.path("expiry_deferred").asBoolean() ? "; it does not expire until it is empty" : "";
-        return RingReport.printable(retirement.path("queue").asText() + counts + obstacle + bind + expiry);
+    static String progress(RetiringQueue retirement) {
+        RetiringQueue.Progress progress = retirement.progress();
+        String counts = progress.messages() == null
+                ? ""
+                : String.format(Locale.ROOT, ": %,d moved, %,d left", progress.moved(), progress.messages());
+        String obstacle = progress.obstacle() == null ? "" : "; waiting because " + progress.obstacle();
+        String bind = retirement.bindDeferred() ? "; it was bound again, and returns afterwards" : "";
+        String expiry = retirement.expiryDeferred() ? "; it does not expire until it is empty" : "";
+        return RingReport.printable(retirement.queue() + counts + obstacle + bind + expiry);
     }
 
     /**

@@ -6,6 +6,8 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.rings.document.Agreement;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.RingState;
 import java.nio.file.Path;
 import java.util.Map;
@@ -64,8 +66,9 @@ final class RingCheckCommand implements Callable<Integer> {
         RingState<String> state = ring.state();
         Map<String, Integer> bindings = ring.bindings();
         boolean isConsistent = bindings.equals(state.weights());
-        JsonNode nodes = ring.nodes();
-        boolean isSame = nodes.path("verdict").asText().equals("same");
+        JsonNode nodesJson = ring.nodesJson();
+        Agreement nodes = JsonRecords.read(nodesJson, Agreement.class);
+        boolean isSame = nodes.verdict().equals("same");
         RingHealth health = ring.healthWithProblems();
         boolean passes = isConsistent && !health.hasAbandonedQueues();
         if (format == Format.json) {
@@ -73,7 +76,7 @@ final class RingCheckCommand implements Callable<Integer> {
             json.put("exchange", ring.title());
             json.put("sound", passes && health.objection().isEmpty());
             health.addSummaryTo(json);
-            json.setAll((ObjectNode) nodes);
+            json.setAll((ObjectNode) nodesJson);
             console.print(Json.pretty(json));
         } else if (isConsistent) {
             String head = passes

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.UsageException;
+import io.jumpmq.management.api.rings.document.DestinationName;
 import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingSnapshot;
@@ -140,6 +141,10 @@ public final class RingFile {
      */
     static String name(String name, boolean isExchange) {
         return isExchange ? EXCHANGE_MARK + name : name;
+    }
+
+    static String name(DestinationName name) {
+        return name(name.destination(), name.isExchange());
     }
 
     static boolean isExchange(String name) {

@@ -1,14 +1,14 @@
 package io.jumpmq.cli.ring;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.rings.document.HistoryEntry;
+import io.jumpmq.management.api.rings.document.OrderLoss;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -46,49 +46,47 @@ final class RingHistoryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        JsonNode history = broker.ring(RingArguments.given(exchange)).history();
+        LiveRing ring = broker.ring(RingArguments.given(exchange));
         if (format == Format.json) {
-            console.print(Json.pretty(history));
+            console.print(Json.pretty(ring.historyJson()));
             return ExitCodes.OK;
         }
-        int width =
-                history.valueStream().mapToInt(entry -> user(entry).length()).reduce(MIN_USER_WIDTH, Math::max);
+        List<HistoryEntry> history = ring.history();
+        int width = history.stream().mapToInt(entry -> user(entry).length()).reduce(MIN_USER_WIDTH, Math::max);
         console.print("time                  epoch  buckets   moved  " + padded("by", width) + "  changes\n");
-        for (JsonNode entry : history) {
-            List<String> changes = new ArrayList<>();
-            for (JsonNode change : entry.path("changes")) {
-                changes.add(change.path("destination").asText() + " "
-                        + change.path("weight_before").asInt() + " → "
-                        + change.path("weight_after").asInt());
-            }
+        for (HistoryEntry entry : history) {
+            List<String> changes = entry.changes().stream()
+                    .map(change ->
+                            change.name().destination() + " " + change.weightBefore() + " → " + change.weightAfter())
+                    .toList();
             console.print(String.format(
                     Locale.ROOT,
                     "%s  %6d  %7d  %5.1f%%  %s  %s%n",
-                    time(entry),
-                    entry.path("epoch").asLong(),
-                    entry.path("bucket_count").asInt(),
-                    100 * entry.path("moved").asDouble(),
+                    time(entry.at()),
+                    entry.epoch(),
+                    entry.bucketCount(),
+                    100 * entry.moved(),
                     padded(user(entry), width),
                     RingReport.printable(String.join(", ", changes))));
-            JsonNode lost = entry.path("lost_order");
-            if (lost.isObject()) {
-                console.print(time(lost) + "  " + " ".repeat(8) + "gave up order: " + OrderReport.cause(lost) + "\n");
+            OrderLoss lost = entry.lostOrder();
+            if (lost != null) {
+                console.print(
+                        time(lost.at()) + "  " + " ".repeat(8) + "gave up order: " + OrderReport.cause(lost) + "\n");
             }
         }
         return ExitCodes.OK;
     }
 
-    private static String user(JsonNode entry) {
-        String user = entry.path("user").asText();
-        return user.isEmpty() ? "(the broker)" : RingReport.printable(user);
+    private static String user(HistoryEntry entry) {
+        return entry.user().isEmpty() ? "(the broker)" : RingReport.printable(entry.user());
     }
 
     private static String padded(String text, int width) {
         return text + " ".repeat(width - text.length());
     }
 
-    /** Formats an event's {@code at} field as local time. */
-    static String time(JsonNode event) {
-        return TIME.format(Instant.ofEpochMilli(event.path("at").asLong()));
+    /** Formats milliseconds since 1970 as local time. */
+    static String time(long millis) {
+        return TIME.format(Instant.ofEpochMilli(millis));
     }
 }

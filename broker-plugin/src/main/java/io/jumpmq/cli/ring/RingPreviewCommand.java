@@ -66,7 +66,7 @@ final class RingPreviewCommand implements Callable<Integer> {
         WeightChange change = request.ofRing(ring, before.state(), console);
         RingHealth health = ring.health(change.plan().change());
         console.print(RingReport.preview(
-                ring.title(), change, ring.nodes(), health, before.pinsAfter(change.weights(), false), format));
+                ring.title(), change, ring.nodesJson(), health, before.pinsAfter(change.weights(), false), format));
         health.warnOf(change.plan().change(), console);
         return ExitCodes.OK;
     }

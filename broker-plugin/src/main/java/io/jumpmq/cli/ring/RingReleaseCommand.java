@@ -5,6 +5,9 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.rings.document.ReleasedQueues;
+import io.jumpmq.management.http.JsonRecords;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,7 +42,7 @@ final class RingReleaseCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         JsonNode answer = broker.ring(RingArguments.given(exchange)).release();
-        JsonNode queues = answer.path("released");
+        List<String> queues = JsonRecords.read(answer, ReleasedQueues.class).released();
         if (format == Format.json) {
             console.print(Json.pretty(answer));
         } else if (queues.isEmpty()) {

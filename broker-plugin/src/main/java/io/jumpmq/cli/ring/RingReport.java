@@ -5,6 +5,8 @@ import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.management.api.rings.RingWarnings;
+import io.jumpmq.management.api.rings.document.Agreement;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingCommand;
@@ -249,7 +251,7 @@ public final class RingReport {
             nodes.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
             return Json.pretty(json);
         }
-        String each = nodes(nodes);
+        String each = nodes(JsonRecords.read(nodes, Agreement.class));
         return plan(title, plan, traffic, pins, format) + (each.isEmpty() ? "" : "\nCurrent ring\n" + each);
     }
 
@@ -500,32 +502,24 @@ public final class RingReport {
     /**
      * Says whether the nodes of a cluster have the same ring, and if not, where they differ. Empty for a single node.
      */
-    static String nodes(JsonNode nodes) {
-        int count = nodes.path("nodes").size();
+    static String nodes(Agreement agreement) {
+        int count = agreement.nodes().size();
         if (count <= 1) {
             return "";
         }
         StringBuilder text = new StringBuilder(
-                switch (nodes.path("verdict").asText()) {
+                switch (agreement.verdict()) {
                     case "same" -> "All " + count + " nodes have it.\n";
                     case "behind" -> "Not all nodes have applied the last changes yet:\n";
                     case "unknown" -> "Not all nodes have answered:\n";
                     default ->
                         "NODES ROUTE KEYS DIFFERENTLY: they have applied the same changes, and have different rings:\n";
                 });
-        for (JsonNode node : nodes.path("nodes")) {
-            text.append("  ").append(node.path("name").asText()).append(": ");
-            if (node.path("digest").isNull()) {
-                text.append("no answer\n");
-            } else {
-                text.append("epoch ")
-                        .append(node.path("epoch").asText())
-                        .append(", digest ")
-                        .append(node.path("digest").asText())
-                        .append(", applied up to ")
-                        .append(node.path("applied_index").asText())
-                        .append('\n');
-            }
+        for (Agreement.Node node : agreement.nodes()) {
+            String ring = node.digest() == null
+                    ? "no answer"
+                    : "epoch " + node.epoch() + ", digest " + node.digest() + ", applied up to " + node.appliedIndex();
+            text.append("  " + node.name() + ": " + ring + "\n");
         }
         return text.toString();
     }

@@ -2,6 +2,7 @@ package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.RefusedException;
+import io.jumpmq.management.api.rings.document.HistoryEntry;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.io.IOException;
@@ -66,10 +67,7 @@ final class RingRevertCommand implements Callable<Integer> {
     }
 
     private static void requireInHistory(LiveRing ring, long epoch) {
-        List<Long> epochs = ring.history()
-                .valueStream()
-                .map(entry -> entry.path("epoch").asLong())
-                .toList();
+        List<Long> epochs = ring.history().stream().map(HistoryEntry::epoch).toList();
         if (epochs.isEmpty()) {
             throw new RefusedException("cannot revert: the history of '" + ring.title() + "' is empty");
         } else if (!epochs.contains(epoch)) {

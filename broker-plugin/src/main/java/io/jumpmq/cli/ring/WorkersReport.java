@@ -3,9 +3,9 @@ package io.jumpmq.cli.ring;
 import static io.jumpmq.cli.ring.RingReport.printable;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.jumpmq.cli.common.Json;
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import io.jumpmq.management.api.rings.document.RingWorkers.Worker;
+import io.jumpmq.management.http.JsonRecords;
 import java.util.List;
 import java.util.Locale;
 
@@ -21,7 +21,7 @@ final class WorkersReport {
         if (!ring.hasNonNull(RingWorkers.FIELD)) {
             return "";
         }
-        RingWorkers workers = Json.MAPPER.convertValue(ring.get(RingWorkers.FIELD), RingWorkers.class);
+        RingWorkers workers = JsonRecords.read(ring.get(RingWorkers.FIELD), RingWorkers.class);
         return "\n" + table(workers) + gaps(workers) + note(workers);
     }
 

@@ -163,14 +163,9 @@ public final class Json {
         return node == null ? null : MAPPER.convertValue(node, Object.class);
     }
 
-    /** Converts a record to the maps, lists, numbers and strings of its JSON. Null stays null. */
-    public static @Nullable Object plainOf(@Nullable Record value) {
-        return MAPPER.convertValue(value, Object.class);
-    }
-
-    /** Converts the maps, lists, numbers and strings of a record's JSON back to that record. */
+    /** Reads a record from the maps, lists, numbers and strings that {@link JsonRecords#write} has made, possibly on another node. */
     public static <R extends Record> R recordOf(Object plain, Class<R> type) {
-        return MAPPER.convertValue(plain, type);
+        return JsonRecords.read(MAPPER.valueToTree(plain), type);
     }
 
     /**

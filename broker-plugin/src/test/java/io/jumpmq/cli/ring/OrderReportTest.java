@@ -3,15 +3,18 @@ package io.jumpmq.cli.ring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.api.rings.document.RingOrder;
+import io.jumpmq.management.http.JsonRecords;
 import org.junit.jupiter.api.Test;
 
 class OrderReportTest {
     private static String report(String messagesOfA, String retiring) throws Exception {
-        return OrderReport.waits(Json.MAPPER.readTree("""
+        return OrderReport.waits(
+                JsonRecords.read(Json.MAPPER.readTree("""
                 {"ordered": true, "ordered_timeout": 30000, "retirements": [{"queue": "%s"}], "waits": [
                   {"queues": ["b"], "waits_for": "d", "epoch": 5, "messages": 80, "chained": true},
                   {"queues": ["d"], "waits_for": "a", "epoch": 4, "messages": %s, "chained": false}]}
-                """.formatted(retiring, messagesOfA)));
+                """.formatted(retiring, messagesOfA)), RingOrder.class));
     }
 
     @Test

@@ -12,15 +12,18 @@ import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.Needs;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.RetiringQueue;
+import io.jumpmq.management.api.rings.document.RingOrder;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Permission.Operation;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,7 +51,7 @@ final class RetirementResources {
 
     void addTo(Routes routes) {
         String path = "/rings/{vhost}/{exchange}/retirements";
-        routes.get(path, call -> Answer.of(documents(call)))
+        routes.get(path, call -> Answer.of(JsonRecords.write(documents(call))))
                 .post(path, RingResources::requireChangeable, this::begin)
                 .delete(path + "/{queue}", RingResources::requireChangeable, this::cancel);
     }
@@ -75,7 +78,7 @@ final class RetirementResources {
         pauses.requireConsent(
                 call, new Command.SetWeights(vhost.name(), exchange, weights, RingResources.ifEpoch(fields)));
         call.carryOut(new Command.RetireQueues(vhost.name(), exchange, queues, RingResources.ifEpoch(fields)));
-        return Answer.of(documents(call));
+        return Answer.of(JsonRecords.write(documents(call)));
     }
 
     private Answer cancel(Call call) {
@@ -94,7 +97,7 @@ final class RetirementResources {
      * The documents of the ring's retirements, the oldest first. The message counts are null while a queue's leader
      * does not report them.
      */
-    List<Map<String, @Nullable Object>> documents(Call call) {
+    List<RetiringQueue> documents(Call call) {
         List<Retirement> all = retirements(call);
         Map<String, @Nullable Object> byQueue = new HashMap<>();
         if (!all.isEmpty()) {
@@ -106,33 +109,21 @@ final class RetirementResources {
                 .toList();
     }
 
-    private static Map<String, @Nullable Object> document(Call call, Retirement retirement, @Nullable Object reported) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("queue", retirement.queue());
-        map.put("epoch", retirement.ringEpoch());
-        map.put("detour", retirement.hasDetour());
-        map.put("bind_deferred", !retirement.binds().isEmpty());
-        map.put("expiry_deferred", defersExpiry(call, retirement));
-        map.putAll(
+    private static RetiringQueue document(Call call, Retirement retirement, @Nullable Object reported) {
+        return new RetiringQueue(
+                retirement.queue(),
+                retirement.ringEpoch(),
+                retirement.hasDetour(),
+                !retirement.binds().isEmpty(),
+                defersExpiry(call, retirement),
                 reported == null
-                        ? counts(null, null, "the queue's leader has not reported", false)
-                        : Listing.map(reported));
-        return map;
+                        ? new RetiringQueue.Progress(null, null, "the queue's leader has not reported", false)
+                        : Json.recordOf(reported, RetiringQueue.Progress.class));
     }
 
     private static boolean defersExpiry(Call call, Retirement retirement) {
         QueueRecord queue = call.visibleVhost().queue(retirement.queue());
         return queue != null && call.visibleVhost().defersExpiry(queue);
-    }
-
-    private static Map<String, @Nullable Object> counts(
-            @Nullable Long moved, @Nullable Long messages, @Nullable String obstacle, boolean isBlocked) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("moved", moved);
-        map.put("messages", messages);
-        map.put("obstacle", obstacle);
-        map.put("blocked", isBlocked);
-        return map;
     }
 
     /** The progress of the retiring queues that this node leads, by queue name. */
@@ -142,7 +133,10 @@ final class RetirementResources {
             QueueLeader leader = localLeader(call, retirement);
             RetirementProgress own = leader == null ? null : leader.retirementProgress();
             if (own != null) {
-                byQueue.put(retirement.queue(), counts(own.moved(), own.left(), own.obstacle(), own.isBlocked()));
+                byQueue.put(
+                        retirement.queue(),
+                        JsonRecords.write(
+                                new RetiringQueue.Progress(own.moved(), own.left(), own.obstacle(), own.isBlocked())));
             }
         }
         return Answer.of(byQueue);
@@ -160,13 +154,16 @@ final class RetirementResources {
     }
 
     /** The documents of the ring's retired queues that have received messages since, and have no consumer. */
-    List<Map<String, @Nullable Object>> strandedDocuments(Call call) {
+    List<RingOrder.Stranded> strandedDocuments(Call call) {
         Map<String, @Nullable Object> byQueue = new TreeMap<>();
         if (!finished(call).isEmpty()) {
             stranded.apply(call.withoutQuery().withoutBody())
                     .forEach(part -> byQueue.putAll(Listing.map(part.document())));
         }
-        return byQueue.values().stream().limit(MAX_STRANDED).map(Listing::map).toList();
+        return byQueue.values().stream()
+                .limit(MAX_STRANDED)
+                .map(one -> Json.recordOf(Listing.map(one), RingOrder.Stranded.class))
+                .toList();
     }
 
     /** The part of {@link #strandedDocuments} for the queues that this node leads, by queue name. */
@@ -178,13 +175,8 @@ final class RetirementResources {
             if (figures != null && figures.ready() > 0 && figures.consumers() == 0) {
                 byQueue.put(
                         retirement.queue(),
-                        Map.of(
-                                "queue",
-                                retirement.queue(),
-                                "messages",
-                                figures.ready(),
-                                "expiry_deferred",
-                                defersExpiry(call, retirement)));
+                        JsonRecords.write(new RingOrder.Stranded(
+                                retirement.queue(), figures.ready(), defersExpiry(call, retirement))));
             }
         }
         return Answer.of(byQueue);

@@ -1,10 +1,11 @@
 package io.jumpmq.management.api.rings;
 
-import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
-import java.util.ArrayList;
+import io.jumpmq.management.api.rings.document.Agreement;
+import io.jumpmq.management.api.rings.document.RingHead;
+import io.jumpmq.management.http.Inline;
+import io.jumpmq.management.http.Json;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares the state of one ring on all nodes. */
 final class RingAgreement {
-    private static final String EPOCH = "epoch";
-    private static final String DIGEST = "digest";
-    private static final String INDEX = "applied_index";
+    /** One node's answer. Nodes of different versions exchange it: add fields, and change none. */
+    record View(@Inline RingHead head, long appliedIndex) {}
 
     /** The result of the comparison, from best to worst. */
     private enum Verdict {
@@ -37,32 +37,30 @@ final class RingAgreement {
 
     private RingAgreement() {}
 
-    static Map<String, @Nullable Object> of(List<ScatterGather.Part> parts) {
-        List<Map<String, @Nullable Object>> nodes = new ArrayList<>();
-        for (ScatterGather.Part part : parts) {
-            Map<String, @Nullable Object> view = Listing.map(part.document());
-            Map<String, @Nullable Object> node = new LinkedHashMap<>();
-            node.put("name", part.from().member().name());
-            node.put(EPOCH, view.get(EPOCH));
-            node.put(DIGEST, view.get(DIGEST));
-            node.put(INDEX, view.get(INDEX));
-            nodes.add(node);
-        }
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("verdict", verdict(nodes).text());
-        map.put("nodes", nodes);
-        return map;
+    static Agreement of(List<ScatterGather.Part> parts) {
+        List<Agreement.Node> nodes = parts.stream().map(RingAgreement::node).toList();
+        return new Agreement(verdict(nodes).text(), nodes);
     }
 
-    private static Verdict verdict(List<Map<String, @Nullable Object>> nodes) {
+    private static Agreement.Node node(ScatterGather.Part part) {
+        String name = part.from().member().name();
+        Object document = part.document();
+        if (document == null) {
+            return new Agreement.Node(name, null, null, null);
+        }
+        View view = Json.recordOf(document, View.class);
+        return new Agreement.Node(name, view.head.epoch(), view.head.digest(), view.appliedIndex);
+    }
+
+    private static Verdict verdict(List<Agreement.Node> nodes) {
         Verdict verdict = Verdict.SAME;
         Map<@Nullable Object, @Nullable Object> byEpoch = new HashMap<>();
         Map<@Nullable Object, @Nullable Object> byIndex = new HashMap<>();
-        for (Map<String, @Nullable Object> node : nodes) {
-            if (node.get(DIGEST) == null) {
+        for (Agreement.Node node : nodes) {
+            if (node.digest() == null) {
                 verdict = verdict.or(Verdict.UNKNOWN);
-            } else if (differs(byEpoch, node.get(EPOCH), node.get(DIGEST))
-                    || differs(byIndex, String.valueOf(node.get(INDEX)), String.valueOf(node.get(EPOCH)))) {
+            } else if (differs(byEpoch, node.epoch(), node.digest())
+                    || differs(byIndex, node.appliedIndex(), node.epoch())) {
                 verdict = verdict.or(Verdict.DIFFERENT);
             }
         }
@@ -77,7 +75,7 @@ final class RingAgreement {
      */
     private static boolean differs(
             Map<@Nullable Object, @Nullable Object> seen, @Nullable Object place, @Nullable Object value) {
-        Object other = seen.putIfAbsent(String.valueOf(place), value);
+        Object other = seen.putIfAbsent(place, value);
         return other != null && !Objects.equals(other, value);
     }
 }

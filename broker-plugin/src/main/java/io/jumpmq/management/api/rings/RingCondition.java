@@ -1,9 +1,7 @@
 package io.jumpmq.management.api.rings;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.jumpmq.management.api.common.Listing;
-import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.JsonRecords;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -16,15 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param worstProblem null if none is known
  * @param incomplete the reasons why a critical problem or a lost message may have gone unseen
  */
-@JsonIgnoreProperties(ignoreUnknown = true)
 public record RingCondition(
-        @Nullable Long messages,
-        @JsonProperty(WorstProblem.FIELD) @Nullable WorstProblem worstProblem,
-        List<String> incomplete) {
+        @Nullable Long messages, @Nullable WorstProblem worstProblem, List<String> incomplete) {
     static final List<String> FIELDS = List.of("messages", WorstProblem.FIELD, "incomplete");
 
     /** As maps and lists, by which {@link Listing} can sort and select. */
     Map<String, @Nullable Object> fields() {
-        return Listing.map(Json.plainOf(this));
+        return JsonRecords.write(this);
     }
 }

@@ -7,8 +7,11 @@ import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
+import io.jumpmq.management.api.rings.document.DestinationName;
+import io.jumpmq.management.api.rings.document.RingHead;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
@@ -53,6 +56,10 @@ public final class RingDocuments {
         return state.bucketCount() == 0 ? 0 : (double) weight / state.bucketCount();
     }
 
+    static DestinationName name(RingMember member) {
+        return new DestinationName(Documents.name(member.destination()), Documents.kind(member.destination()));
+    }
+
     /** The fields with a destination's name and type. */
     static Map<String, @Nullable Object> destination(RingMember member) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
@@ -83,13 +90,9 @@ public final class RingDocuments {
         return runs;
     }
 
-    /** The fields that identify a ring's state: epoch, digest and bucket count. */
-    static Map<String, @Nullable Object> head(RingState<RingMember> state) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("epoch", state.epoch());
-        map.put("digest", digest(state));
-        map.put("bucket_count", state.bucketCount());
-        return map;
+    /** Computes the ring's digest, which is slow for a large ring. */
+    static RingHead head(RingState<RingMember> state) {
+        return new RingHead(state.epoch(), digest(state), state.bucketCount());
     }
 
     /** Describes a change: its commands, and the shares of keys that move between destinations. */
@@ -115,8 +118,8 @@ public final class RingDocuments {
         });
         Movement<RingMember> movement = change.movement();
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("before", head(before));
-        map.put("after", head(after));
+        map.put("before", JsonRecords.write(head(before)));
+        map.put("after", JsonRecords.write(head(after)));
         map.put("moved", movement.total());
         map.put("moved_minimum", RingWarnings.minimum(change));
         map.put("moved_to_down", reachability.movedToDown(change));

@@ -8,11 +8,14 @@ import io.jumpmq.broker.queue.stored.Remainder;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.DrainMarks;
+import io.jumpmq.management.api.rings.document.DrainProgress;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.ring.RingChange;
@@ -29,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,9 +107,14 @@ public final class RingDrainResources {
                 highest.merge(queue, position.longValue(), Math::max);
             }
         }
-        List<Map<String, Object>> all = new ArrayList<>();
-        highest.forEach((queue, position) -> all.add(Map.of(NAME, queue, POSITION, position)));
-        return Answer.of(Map.of(QUEUES, all));
+        return Answer.of(JsonRecords.write(marksOf(highest, queue -> true)));
+    }
+
+    private static DrainMarks marksOf(Map<String, Long> positions, Predicate<String> isWanted) {
+        return new DrainMarks(positions.entrySet().stream()
+                .filter(mark -> isWanted.test(mark.getKey()))
+                .map(mark -> new DrainMarks.Mark(mark.getKey(), mark.getValue()))
+                .toList());
     }
 
     private static Set<String> losers(RingChange<RingMember> change) {
@@ -149,24 +158,18 @@ public final class RingDrainResources {
         RingResources.router(call);
         Map<String, Long> positions = positions(call);
         VirtualHost vhost = call.visibleVhost();
-        List<Map<String, Object>> existing = positions.entrySet().stream()
-                .filter(mark -> vhost.queue(mark.getKey()) != null)
-                .map(mark -> Map.<String, Object>of(NAME, mark.getKey(), POSITION, mark.getValue()))
-                .toList();
-        List<ScatterGather.Part> parts = remainders.apply(call.with(Json.write(Map.of(QUEUES, existing))));
-        List<Map<String, @Nullable Object>> queues = new ArrayList<>();
-        boolean drained = true;
-        for (Map.Entry<String, Long> mark : positions.entrySet()) {
-            Remainder remainder = newest(parts, mark.getKey());
-            String state = vhost.queue(mark.getKey()) == null ? "deleted" : state(remainder, mark.getValue());
-            drained &= state.equals("drained") || state.equals("deleted");
-            Map<String, @Nullable Object> queue = new LinkedHashMap<>();
-            queue.put(NAME, mark.getKey());
-            queue.put("state", state);
-            queue.put("messages", remainder == null ? null : remainder.before(mark.getValue()));
-            queues.add(queue);
-        }
-        return Answer.of(Map.of("drained", drained, QUEUES, queues));
+        DrainMarks existing = marksOf(positions, queue -> vhost.queue(queue) != null);
+        List<ScatterGather.Part> parts = remainders.apply(call.with(Json.write(JsonRecords.write(existing))));
+        List<DrainProgress.Queue> queues = new ArrayList<>();
+        positions.forEach((queue, mark) -> {
+            Remainder remainder = newest(parts, queue);
+            String state = vhost.queue(queue) == null ? DrainProgress.DELETED : state(remainder, mark);
+            queues.add(new DrainProgress.Queue(queue, state, remainder == null ? null : remainder.before(mark)));
+        });
+        boolean isDrained = queues.stream()
+                .map(DrainProgress.Queue::state)
+                .allMatch(state -> state.equals(DrainProgress.DRAINED) || state.equals(DrainProgress.DELETED));
+        return Answer.of(JsonRecords.write(new DrainProgress(isDrained, queues)));
     }
 
     /**
@@ -176,11 +179,11 @@ public final class RingDrainResources {
      */
     private static String state(@Nullable Remainder remainder, long mark) {
         if (remainder == null) {
-            return "unreachable";
+            return DrainProgress.UNREACHABLE;
         } else if (remainder.next() < mark) {
-            return "mark_outdated";
+            return DrainProgress.MARK_OUTDATED;
         }
-        return remainder.before(mark) == 0 ? "drained" : "draining";
+        return remainder.before(mark) == 0 ? DrainProgress.DRAINED : DrainProgress.DRAINING;
     }
 
     private static Map<String, Long> positions(Call call) {

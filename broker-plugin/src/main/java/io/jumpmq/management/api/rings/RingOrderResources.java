@@ -9,15 +9,18 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.OrderLoss;
+import io.jumpmq.management.api.rings.document.ReleasedQueues;
+import io.jumpmq.management.api.rings.document.RingOrder;
 import io.jumpmq.management.api.status.ReportedWait;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.security.Permission.Operation;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -65,35 +68,29 @@ public final class RingOrderResources {
     }
 
     /** The fields of a ring's document that describe its ordering and its waits. */
-    Map<String, @Nullable Object> document(Call call) {
+    RingOrder document(Call call) {
         RingOrdering ordering = ordering(call);
         List<ReportedWait> waits = waits(call);
         Map<String, @Nullable Object> messages = new HashMap<>();
         if (!waits.isEmpty()) {
             counts.apply(call).forEach(part -> messages.putAll(Listing.map(part.document())));
         }
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("ordered", ordering != null);
-        map.put("ordered_timeout", ordering == null ? null : ordering.timeoutMillis());
-        map.put("waiting_queues", ReportedWait.queues(waits).size());
-        map.put(
-                "waits",
+        List<String> waiting = ReportedWait.queues(waits);
+        return new RingOrder(
+                ordering != null,
+                ordering == null ? null : Long.valueOf(ordering.timeoutMillis()),
+                waiting.size(),
                 waits.stream()
                         .limit(MAX_WAITS)
                         .map(wait -> document(wait, messages.get(id(wait))))
-                        .toList());
-        map.put("retirements", retirements.documents(call));
-        map.put("stranded", retirements.strandedDocuments(call));
-        map.put("waits_omitted", Math.max(0, waits.size() - MAX_WAITS));
-        map.put(
-                "full_queues",
-                ReportedWait.queues(waits).stream()
+                        .toList(),
+                retirements.documents(call),
+                retirements.strandedDocuments(call),
+                Math.max(0, waits.size() - MAX_WAITS),
+                waiting.stream()
                         .filter(queue -> messages.containsKey(FULL + queue))
-                        .toList());
-        map.put(
-                "lost_order",
+                        .toList(),
                 lostOrders(call).stream().map(RingOrderResources::document).toList());
-        return map;
     }
 
     private static List<LostOrder> lostOrders(Call call) {
@@ -103,7 +100,7 @@ public final class RingOrderResources {
     /**
      * Describes how per-key order was lost after a change in the ring's history; null if it has been preserved so far.
      */
-    static @Nullable Map<String, @Nullable Object> lostOrder(Call call, RingChange<?> change) {
+    static @Nullable OrderLoss lostOrder(Call call, RingChange<?> change) {
         return lostOrders(call).stream()
                 .filter(lost -> change.before().epoch() < lost.ringEpoch()
                         && lost.ringEpoch() <= change.after().epoch())
@@ -112,23 +109,21 @@ public final class RingOrderResources {
                 .orElse(null);
     }
 
-    private static Map<String, @Nullable Object> document(LostOrder lost) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("epoch", lost.ringEpoch());
-        map.put("at", lost.atMillis());
-        map.put("queue", lost.queue());
-        map.put("cause", lost.cause().name().toLowerCase(Locale.ROOT));
-        return map;
+    private static OrderLoss document(LostOrder lost) {
+        return new OrderLoss(
+                lost.ringEpoch(),
+                lost.atMillis(),
+                lost.queue(),
+                lost.cause().name().toLowerCase(Locale.ROOT));
     }
 
-    private static Map<String, @Nullable Object> document(ReportedWait wait, @Nullable Object messages) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("queues", wait.waiting());
-        map.put("waits_for", wait.ringWait().queue());
-        map.put("epoch", wait.ringWait().ringEpoch());
-        map.put("messages", messages);
-        map.put("chained", wait.isChained());
-        return map;
+    private static RingOrder.Wait document(ReportedWait wait, @Nullable Object messages) {
+        return new RingOrder.Wait(
+                wait.waiting(),
+                wait.ringWait().queue(),
+                wait.ringWait().ringEpoch(),
+                messages instanceof Number count ? count.longValue() : null,
+                wait.isChained());
     }
 
     /**
@@ -195,6 +190,6 @@ public final class RingOrderResources {
                     exchange,
                     vhost.name());
         }
-        return Answer.of(Map.of("released", queues));
+        return Answer.of(JsonRecords.write(new ReleasedQueues(queues)));
     }
 }

@@ -55,6 +55,13 @@ public final class RingReachability {
         return map;
     }
 
+    /** The node that leads a queue; null for an exchange. */
+    @Nullable String node(Destination destination) {
+        return destination instanceof QueueRecord queue
+                ? health.name(queue.leaderNode().node())
+                : null;
+    }
+
     /** The share of all keys whose destination is down. */
     public double downShare(RingState<RingMember> ring) {
         int buckets = ring.weights().entrySet().stream()
@@ -80,7 +87,7 @@ public final class RingReachability {
         return member != null && state(member.destination()).equals(DOWN);
     }
 
-    private String state(Destination destination) {
+    String state(Destination destination) {
         if (destination instanceof QueueRecord queue) {
             return health.isDown(queue) ? DOWN : RUNNING;
         }

@@ -19,10 +19,13 @@ import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.queues.QueueDocuments;
+import io.jumpmq.management.api.rings.document.HistoryEntry;
+import io.jumpmq.management.api.rings.document.KeyLocation;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.http.Routes;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
@@ -85,7 +88,7 @@ public final class RingResources {
                 .putLarge(ring, RingResources::requireChangeable, this::restore)
                 .get(ring + "/nodes", call -> {
                     router(call);
-                    return Answer.of(RingAgreement.of(views.apply(call)));
+                    return Answer.of(JsonRecords.write(RingAgreement.of(views.apply(call))));
                 })
                 .get(ring + "/locate", this::locate)
                 .askLarge(ring + "/preview", Call::visibleVhost, this::preview)
@@ -102,7 +105,7 @@ public final class RingResources {
                         ring + "/uniformity",
                         call -> Listing.of(
                                 call, status.document(call, router(call).state())))
-                .get(ring + "/history", call -> Answer.of(history(call)))
+                .get(ring + "/history", call -> Answer.of(JsonRecords.write(history(call))))
                 .get(ring + "/history/{epoch}/revert", this::previewRevert)
                 .post(ring + "/history/{epoch}/revert", RingResources::requireChangeable, call -> {
                     VirtualHost vhost = call.vhost();
@@ -148,9 +151,7 @@ public final class RingResources {
                 .look(unused -> new View(router(call).state(), node.cluster().appliedIndex())));
         // head() computes the ring's digest. Call it on this thread, so that the hashing does not hold up the catalog's
         // loop.
-        Map<String, @Nullable Object> map = RingDocuments.head(view.ring);
-        map.put("applied_index", view.appliedIndex);
-        return Answer.of(map);
+        return Answer.of(JsonRecords.write(new RingAgreement.View(RingDocuments.head(view.ring), view.appliedIndex)));
     }
 
     private Answer list(Call call, List<VirtualHost> vhosts) {
@@ -169,7 +170,7 @@ public final class RingResources {
             map.put("exchange", exchange.name());
             map.put("algorithm", state.algorithm().toString());
             map.put("seed", state.seed());
-            map.putAll(RingDocuments.head(state));
+            map.putAll(JsonRecords.write(RingDocuments.head(state)));
             map.put("destinations", state.weights().size());
             map.put("ordered", exchange.ordering() != null);
             map.put("down_share", reachability.downShare(state));
@@ -201,7 +202,7 @@ public final class RingResources {
         map.put("algorithm", state.algorithm().toString());
         map.put("seed", state.seed());
         map.put("hash_on", router.hashedOn());
-        map.putAll(RingDocuments.head(state));
+        map.putAll(JsonRecords.write(RingDocuments.head(state)));
         map.putAll(status.document(call, state));
         RingMemory.reserveRuns(call, state);
         map.put("buckets", RingDocuments.runs(state));
@@ -217,16 +218,19 @@ public final class RingResources {
         }
         long hash = router.hash(key);
         int bucket = state.algorithm().bucket(hash, state.seed(), state.bucketCount());
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("key", new String(key, UTF_8));
-        map.put("algorithm", state.algorithm().toString());
-        map.put("seed", state.seed());
-        map.put("hash", HexFormat.of().toHexDigits(hash));
-        map.put("bucket", bucket);
-        map.put("bucket_count", state.bucketCount());
-        map.putAll(new RingReachability(node).document(state.destinationAt(bucket)));
-        map.put("epoch", state.epoch());
-        return Answer.of(map);
+        RingMember member = state.destinationAt(bucket);
+        RingReachability reachability = new RingReachability(node);
+        return Answer.of(JsonRecords.write(new KeyLocation(
+                new String(key, UTF_8),
+                state.algorithm().toString(),
+                state.seed(),
+                HexFormat.of().toHexDigits(hash),
+                bucket,
+                state.bucketCount(),
+                RingDocuments.name(member),
+                reachability.node(member.destination()),
+                reachability.state(member.destination()),
+                state.epoch())));
     }
 
     public static byte[] key(Call call) {
@@ -435,7 +439,7 @@ public final class RingResources {
             call.awaitAll();
         }
         Map<String, @Nullable Object> document = status.change(call, change, pauses.survey(call));
-        document.putAll(RingAgreement.of(views.apply(call.withoutBody())));
+        document.putAll(JsonRecords.write(RingAgreement.of(views.apply(call.withoutBody()))));
         return Answer.of(document);
     }
 
@@ -472,30 +476,27 @@ public final class RingResources {
         return wanted.values().stream().allMatch(weight -> weight == 0);
     }
 
-    private static List<Map<String, @Nullable Object>> history(Call call) {
-        ConsistentHashRouter router = router(call);
-        List<Map<String, @Nullable Object>> all = new ArrayList<>();
-        for (RingHistory.Entry entry : router.history()) {
-            RingState<RingMember> after = entry.change().after();
-            List<Map<String, @Nullable Object>> changes = new ArrayList<>();
-            entry.change().weights().forEach((member, weight) -> {
-                if (weight.changed()) {
-                    Map<String, @Nullable Object> change = RingDocuments.destination(member);
-                    change.put("weight_before", weight.before());
-                    change.put("weight_after", weight.after());
-                    changes.add(change);
-                }
-            });
-            Map<String, @Nullable Object> map = new LinkedHashMap<>();
-            map.put("epoch", after.epoch());
-            map.put("at", entry.atMillis());
-            map.put("user", entry.user());
-            map.put("moved", entry.change().movement().total());
-            map.put("bucket_count", after.bucketCount());
-            map.put("changes", changes);
-            map.put("lost_order", RingOrderResources.lostOrder(call, entry.change()));
-            all.add(map);
-        }
-        return all;
+    private static List<HistoryEntry> history(Call call) {
+        return router(call).history().stream()
+                .map(entry -> document(call, entry))
+                .toList();
+    }
+
+    private static HistoryEntry document(Call call, RingHistory.Entry entry) {
+        RingChange<RingMember> change = entry.change();
+        List<HistoryEntry.Weight> weights = new ArrayList<>();
+        change.weights().forEach((member, weight) -> {
+            if (weight.changed()) {
+                weights.add(new HistoryEntry.Weight(RingDocuments.name(member), weight.before(), weight.after()));
+            }
+        });
+        return new HistoryEntry(
+                change.after().epoch(),
+                entry.atMillis(),
+                entry.user(),
+                change.movement().total(),
+                change.after().bucketCount(),
+                weights,
+                RingOrderResources.lostOrder(call, change));
     }
 }

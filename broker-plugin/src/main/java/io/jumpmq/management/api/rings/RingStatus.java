@@ -20,6 +20,7 @@ import io.jumpmq.management.api.status.UnservedQueues;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.ChiSquared;
@@ -106,10 +107,10 @@ final class RingStatus {
                 Listing.maps(map.get("destinations")).iterator();
         for (RingMember member : state.weights().keySet()) {
             WorstProblem worst = problems.worstOf(exchange, member.destination(), deadEnds.isDeadEnd(member));
-            destinations.next().put(WorstProblem.FIELD, Json.plainOf(worst));
+            destinations.next().put(WorstProblem.FIELD, worst == null ? null : JsonRecords.write(worst));
         }
         map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
-        workers.in(parts, exchange).ifPresent(found -> map.put(RingWorkers.FIELD, Json.plainOf(found)));
+        workers.in(parts, exchange).ifPresent(found -> map.put(RingWorkers.FIELD, JsonRecords.write(found)));
         map.put(StartupQueues.FIELD, StartupQueues.in(parts));
         map.put(
                 "warnings",
@@ -193,7 +194,7 @@ final class RingStatus {
                         .document(i -> Documents.name(members.get(i).destination())));
         map.put("destinations", destinations);
         map.putAll(keys(traffic, state));
-        map.putAll(order.document(plain));
+        map.putAll(JsonRecords.write(order.document(plain)));
         return map;
     }
 
@@ -217,7 +218,7 @@ final class RingStatus {
         Map<String, @Nullable Object> status = keys(new RingTraffic(counts.apply(plain), before), before);
         status.put(
                 "destinations", destinations(plain, List.copyOf(change.weights().keySet())));
-        status.putAll(order.document(plain));
+        status.putAll(JsonRecords.write(order.document(plain)));
         status.put(RingPauses.FIELD, survey.keys());
         status.put(RingDelays.FIELD, survey.delays());
         Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));

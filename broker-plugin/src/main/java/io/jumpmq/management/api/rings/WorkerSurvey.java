@@ -10,6 +10,7 @@ import io.jumpmq.management.api.connections.ConnectionResources;
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.ring.RingState;
@@ -76,7 +77,7 @@ final class WorkerSurvey {
         if (call.asks(PART)) {
             new WorkerSurvey(call, RingResources.router(call).state(), new RingQueues(node))
                     .part(node, statistics)
-                    .ifPresent(part -> all.put(PART, Json.plainOf(part)));
+                    .ifPresent(part -> all.put(PART, JsonRecords.write(part)));
         }
         return all;
     }

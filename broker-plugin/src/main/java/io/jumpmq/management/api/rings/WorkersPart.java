@@ -1,6 +1,5 @@
 package io.jumpmq.management.api.rings;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.jumpmq.broker.catalog.ConsumerWorker;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.session.ConnectionInfo;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  *     that: other nodes learn a consumer tag, which several workers may use
  * @param omitted the number of further workers, which have the fewest active queues
  */
-@JsonIgnoreProperties(ignoreUnknown = true)
 record WorkersPart(
         List<String> queues,
         List<Integer> priorities,
@@ -44,7 +42,6 @@ record WorkersPart(
      * @param id see {@link ConsumerWorker}
      * @param preferred the queues on which it has the priority in {@link #priorities}
      */
-    @JsonIgnoreProperties(ignoreUnknown = true)
     record Worker(
             long id,
             String connection,

@@ -1,6 +1,5 @@
 package io.jumpmq.management.api.rings;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import java.util.Map;
@@ -13,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  *     further kinds
  * @param queue the queue that has the problem; null if an exchange has it
  */
-@JsonIgnoreProperties(ignoreUnknown = true)
 public record WorstProblem(
         String kind, String severity, @Nullable String queue) {
     /** The field that holds it in the document of a ring or of a destination. */

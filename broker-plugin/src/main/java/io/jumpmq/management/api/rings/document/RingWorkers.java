@@ -1,8 +1,5 @@
 package io.jumpmq.management.api.rings.document;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
-import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  *     queues that they lead
  * @param note null unless one worker has most of the queues, and spreading the consumers would change that
  */
-@JsonNaming(SnakeCaseStrategy.class)
-@JsonIgnoreProperties(ignoreUnknown = true)
 public record RingWorkers(
         int queueCount,
         List<Worker> connections,
@@ -39,8 +34,6 @@ public record RingWorkers(
      * @param standbyQueues the first of the queues for which it only stands by
      * @param standbyCount the number of all queues for which it only stands by
      */
-    @JsonNaming(SnakeCaseStrategy.class)
-    @JsonIgnoreProperties(ignoreUnknown = true)
     public record Worker(
             String connection,
             @Nullable String clientName,
@@ -60,6 +53,5 @@ public record RingWorkers(
      *
      * @param command null if the user may not read the policies, from which it is derived
      */
-    @JsonIgnoreProperties(ignoreUnknown = true)
     public record Note(String message, @Nullable String command) {}
 }
