@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Words the {@link RingQueueStatus} of a classic or quorum queue as rows. Such a queue keeps each key in order only while it
- * has one consumer, so no advice adds one.
+ * serves one consumer, so the advice adds consumers only if the queue has a single active consumer.
  */
 public final class RingQueueProblems {
     /** The field with the sequence of a message that hangs, by which {@code RowConnections} finds its holder. */
@@ -43,6 +43,12 @@ public final class RingQueueProblems {
     private static final String MORE_CAPACITY =
             "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
                     + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
+
+    /** The active consumer's connection may serve other queues too, and other workers can take over the queue in order. */
+    private static final String MORE_WORKERS =
+            "If the queue's worker is slower than the others, repair or stop it. If that worker is busy with several queues,"
+                    + " start more workers, and let the ring's policy key spread-consumers share the queues among them. Otherwise make the"
+                    + " worker faster, lower this queue's weight, or add a queue to the ring. Only an ordered ring keeps the moved keys in order.";
 
     private final QueueRecord queue;
     private final QueueLeader leader;
@@ -129,10 +135,11 @@ public final class RingQueueProblems {
                             innocent),
                     reading("running"));
         }
+        String capacity = queue.settings().singleActiveConsumer() ? MORE_WORKERS : MORE_CAPACITY;
         return problem.next(
                 VerdictDocument.sentences(
                         hotKey == null
-                                ? MORE_CAPACITY
+                                ? capacity
                                 : "No weight splits a key. Make the consumer faster, or publish with a finer key.",
                         late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : "",
                         late.isShrinking() ? "" : innocent),

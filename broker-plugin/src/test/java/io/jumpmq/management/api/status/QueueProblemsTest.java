@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -84,6 +85,7 @@ class QueueProblemsTest {
                     Map.of("x-queue-type", type, "x-dead-letter-exchange", "", "x-expected-wait", 1));
             declareQueue(type + "-unstated", Map.of("x-queue-type", type, "x-dead-letter-exchange", ""));
         }
+        declareQueue("classic-single", Map.of("x-single-active-consumer", true));
         node.pause(node.loops().get(0), true); // The queues then end neither a wait nor a retirement.
         for (String type : List.of("classic", "elastic")) {
             declareRing(type + "-ordered", true, type + "-old", type + "-waiting");
@@ -168,6 +170,7 @@ class QueueProblemsTest {
     private void replaceStatistics(QueueLeader leader) {
         int ready = 1 - count("empty");
         long expectedMillis = Long.parseLong(facts.getOrDefault("expects", "0"));
+        int consumers = count("consumer") + count("standby");
         int dead = count("undeliverable-dead-letter");
         var counters = leader.figures().counters();
         int stuckKeys = Math.max(count("stuck"), count("overdue"));
@@ -187,7 +190,7 @@ class QueueProblemsTest {
         results.put(
                 "figures",
                 new QueueFigures(
-                        ready, 0, 0, 0, 0, dead, 0, 0, 0, 0, is("stopped"), count("consumer"), null, counters));
+                        ready, 0, 0, 0, 0, dead, 0, 0, 0, 0, is("stopped"), consumers, null, counters));
         results.put("deadLettersFailSinceMillis", node.nowMillis() - AGE.millis());
         results.put("unusedSinceMillis", Long.MAX_VALUE);
         results.put("keepsDeadLetters", is("kept-dead-letter"));
@@ -210,9 +213,13 @@ class QueueProblemsTest {
             String[] parts = fact.split("=", 2);
             facts.put(parts[0], parts[parts.length - 1]);
         }
-        String role = is("retiring")
-                ? "-retiring"
-                : is("ring-wait") ? "-waiting" : is("lettering") ? "-lettering" : is("unstated") ? "-unstated" : "";
+        String role = is("ring-wait")
+                ? "-waiting"
+                : Stream.of("retiring", "lettering", "unstated", "single")
+                        .filter(this::is)
+                        .map(fact -> "-" + fact)
+                        .findFirst()
+                        .orElse("");
         QueueRecord queue = node.vhost().requireQueue((is("verdict") ? "elastic" : "classic") + role);
         QueueLeader leader = (QueueLeader) queue.port();
         replaceStatistics(leader);
@@ -361,6 +368,25 @@ class QueueProblemsTest {
             for (Map<String, Object> row : documents("verdict=" + kind + " stuck late=" + obstacle)) {
                 assertThat(row.get("advice") + " " + row.get("command")).doesNotContainPattern("[A-Z]{3}");
             }
+        }
+    }
+
+    @Test
+    void aRingsQueueAdvisesMoreWorkersOnlyIfItHasASingleActiveConsumer() {
+        assertThat((String) documents("late=CONSUMER single").get(0).get("advice"))
+                .contains("repair or stop it", "start more workers", "spread-consumers")
+                .doesNotContain("a second consumer");
+        assertThat((String) documents("late=CONSUMER").get(0).get("advice"))
+                .contains("a second consumer")
+                .doesNotContain("worker");
+    }
+
+    @Test
+    void stuckKeysPointToTheWorkerOnlyIfAnotherStandsBy() {
+        assertThat((String) documents("stuck single consumer standby").get(0).get("advice"))
+                .contains("a standby consumer takes over");
+        for (String given : List.of("stuck single consumer", "stuck consumer standby")) {
+            assertThat((String) documents(given).get(0).get("advice")).doesNotContain("standby");
         }
     }
 
