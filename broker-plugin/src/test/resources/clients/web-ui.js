@@ -1836,6 +1836,12 @@ const scenarios = {
       await page.screenshot({path: path.join(shots, `workers-${width}.png`), fullPage: true});
       assert.deepStrictEqual(await page.evaluate(clipped), []);
     }
+    const isVisible = await card.evaluate(workers => {
+      workers.scrollIntoView();
+      const {left, top} = workers.querySelector('tbody td').getBoundingClientRect();
+      return workers.contains(document.elementFromPoint(left + 10, top + 10));
+    });
+    assert.ok(isVisible, "the ring covers the workers' names");
     assert.strictEqual(await page.evaluate(() => window.hacked), undefined);
     await window.close();
   },
