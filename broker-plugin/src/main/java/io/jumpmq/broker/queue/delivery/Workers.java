@@ -4,11 +4,9 @@ import static io.jumpmq.broker.queue.log.QueueEntry.NEVER;
 
 import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The workers that have subscribed to one queue, and which of them are <i>steady</i>: they have stayed long enough to be worth a
@@ -19,7 +17,13 @@ final class Workers {
     private record Stay(long sinceMillis, long steadyFromMillis, boolean followsDeparture) {}
 
     private final SpreadLimits limits;
-    private final Map<Long, Stay> stays = new HashMap<>();
+
+    /** In ascending order. Each join or leave passes over all workers in every queue of the ring, so they are not boxed. */
+    private long[] workers = {};
+
+    /** Each worker's stay, at that worker's index. */
+    private Stay[] stays = {};
+
     private long departureKnownUntilMillis = Long.MIN_VALUE;
     private long crashLoopUntilMillis = Long.MIN_VALUE;
 
@@ -32,21 +36,43 @@ final class Workers {
 
     /** Takes note of the present consumers, and returns whether a worker has joined or left. */
     boolean update(List<QueueConsumer> consumers, long nowMillis) {
-        Set<Long> present = consumers.stream().map(QueueConsumer::worker).collect(Collectors.toSet());
-        if (present.equals(stays.keySet())) {
+        long[] present = workersOf(consumers);
+        if (Arrays.equals(present, workers)) {
             return false;
         }
         crashStayMillis = hasCrashLoop(nowMillis) ? crashStayMillis : 0;
-        stays.forEach((worker, stay) -> {
-            if (!present.contains(worker)) {
-                left(stay, nowMillis);
+        Stay[] presentStays = new Stay[present.length];
+        int next = 0;
+        for (int i = 0; i < workers.length; i++) {
+            while (next < present.length && present[next] < workers[i]) {
+                next++;
             }
-        });
-        stays.keySet().retainAll(present);
-        Stay stay = new Stay(
+            if (next < present.length && present[next] == workers[i]) {
+                presentStays[next] = stays[i];
+            } else {
+                left(stays[i], nowMillis);
+            }
+        }
+        Stay begun = new Stay(
                 nowMillis, nowMillis + crashStayMillis + limits.steadyMillis(), nowMillis < departureKnownUntilMillis);
-        present.forEach(worker -> stays.putIfAbsent(worker, stay));
+        Arrays.setAll(presentStays, i -> presentStays[i] == null ? begun : presentStays[i]);
+        workers = present;
+        stays = presentStays;
         return true;
+    }
+
+    /** Each once, in ascending order. */
+    private static long[] workersOf(List<QueueConsumer> consumers) {
+        long[] all = new long[consumers.size()];
+        Arrays.setAll(all, i -> consumers.get(i).worker());
+        Arrays.sort(all);
+        int count = 0;
+        for (long worker : all) {
+            if (count == 0 || worker != all[count - 1]) {
+                all[count++] = worker;
+            }
+        }
+        return Arrays.copyOf(all, count);
     }
 
     private void left(Stay stay, long nowMillis) {
@@ -63,16 +89,15 @@ final class Workers {
 
     /** Whether a worker is present, but not yet steady. */
     boolean isNew(long worker, long nowMillis) {
-        Stay stay = stays.get(worker);
-        return stay != null && stay.steadyFromMillis > nowMillis;
+        int index = Arrays.binarySearch(workers, worker);
+        return index >= 0 && stays[index].steadyFromMillis > nowMillis;
     }
 
     /** In ascending order. */
     long[] steady(long nowMillis) {
-        return stays.keySet().stream()
-                .mapToLong(Long::longValue)
-                .filter(worker -> !isNew(worker, nowMillis))
-                .sorted()
+        return IntStream.range(0, workers.length)
+                .filter(i -> stays[i].steadyFromMillis <= nowMillis)
+                .mapToLong(i -> workers[i])
                 .toArray();
     }
 
@@ -84,7 +109,7 @@ final class Workers {
 
     /** When the next worker becomes steady; {@code NEVER} if all are. */
     long nextSteadyMillis(long nowMillis) {
-        return stays.values().stream()
+        return Arrays.stream(stays)
                 .mapToLong(Stay::steadyFromMillis)
                 .filter(millis -> millis > nowMillis)
                 .min()
