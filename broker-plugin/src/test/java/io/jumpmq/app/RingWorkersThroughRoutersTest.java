@@ -20,7 +20,7 @@ class RingWorkersThroughRoutersTest extends RouterScenario {
 
     private static RingWorkers workers(JumpMq at) {
         return Json.recordOf(
-                Api.of(at).get("rings/%2F/orders").expect(200).json().path(RingWorkers.FIELD), RingWorkers.class);
+                Api.of(at).get("rings/%2F/orders").expect(200).json().path("workers"), RingWorkers.class);
     }
 
     @Test

@@ -73,7 +73,7 @@ class RingWorkersTest extends BrokerScene {
     }
 
     private RingWorkers workers(Api user) {
-        JsonNode workers = user.get(path("rings")).expect(200).json().path(RingWorkers.FIELD);
+        JsonNode workers = user.get(path("rings")).expect(200).json().path("workers");
         return Json.recordOf(workers, RingWorkers.class);
     }
 

@@ -1,9 +1,11 @@
 package io.jumpmq.cli.ring;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.Forecast.Delay;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 
 /** Formats the warning that a change of an ordered ring moves keys whose messages wait for longer than the ring does. */
 final class DelayReport {
@@ -19,12 +21,12 @@ final class DelayReport {
     private DelayReport() {}
 
     /** Describes the long delays whose keys a preview would move; empty if there are none. */
-    static String moving(String vhost, JsonNode preview) {
-        JsonNode delays = preview.path("moved_long_delays");
+    static String moving(String vhost, Forecast preview) {
+        List<Delay> delays = preview.movedLongDelays();
         if (delays.isEmpty()) {
             return "";
         }
-        List<JsonNode> shown = delays.valueStream().limit(MAX_LINES).toList();
+        List<Delay> shown = delays.stream().limit(MAX_LINES).toList();
         StringBuilder text = new StringBuilder();
         shown.forEach(delay -> text.append(line(delay)));
         if (delays.size() > MAX_LINES) {
@@ -39,54 +41,43 @@ final class DelayReport {
     }
 
     /** The command that ends a delay. It has a placeholder for a name that is not listed, or is hidden from the user. */
-    private static NextCommand remedy(String vhost, JsonNode delay, JsonNode preview) {
-        String queue = delay.path("queue").asText();
-        NextCommand command = switch (delay.path("scope").asText()) {
+    private static NextCommand remedy(String vhost, Delay delay, Forecast preview) {
+        String queue = delay.queue();
+        NextCommand command = switch (delay.scope()) {
             case "queue" -> new NextCommand(RESUME, vhost, queue).with("--all");
             case "tenant" -> new NextCommand(RESUME, vhost, queue).with("--tenant", argument(delay, "TENANT"));
             default -> new NextCommand(isPause(delay, preview) ? RESUME : RETRY, vhost, queue, argument(delay, "KEY"));
         };
-        return delay.hasNonNull("hex") && !delay.hasNonNull("key") ? command.with("--hex") : command;
+        return delay.hex() != null && delay.key() == null ? command.with("--hex") : command;
     }
 
-    private static String argument(JsonNode delay, String placeholder) {
-        if (!delay.hasNonNull("hex")) {
-            return placeholder;
-        }
-        return delay.path(delay.hasNonNull("key") ? "key" : "hex").asText();
+    private static String argument(Delay delay, String placeholder) {
+        String hex = delay.hex();
+        return hex == null ? placeholder : Objects.requireNonNullElse(delay.key(), hex);
     }
 
     /** Whether an operator has paused the key. Only a pause can be without an end. */
-    private static boolean isPause(JsonNode delay, JsonNode preview) {
-        if (!delay.hasNonNull("milliseconds")) {
-            return true;
-        }
-        JsonNode pausedKeys = preview.path("moved_paused_keys");
-        return delay.hasNonNull("hex") && pausedKeys.valueStream().anyMatch(paused -> isSameKey(paused, delay));
+    private static boolean isPause(Delay delay, Forecast preview) {
+        String hex = delay.hex();
+        return delay.milliseconds() == null
+                || (hex != null
+                        && preview.movedPausedKeys().stream()
+                                .anyMatch(paused -> paused.queue().equals(delay.queue()) && hex.equals(paused.hex())));
     }
 
-    private static boolean isSameKey(JsonNode one, JsonNode other) {
-        return one.path("queue").equals(other.path("queue")) && one.path("hex").equals(other.path("hex"));
-    }
-
-    private static String line(JsonNode delay) {
-        String scope = delay.path("scope").asText();
-        String queue = delay.path("queue").asText();
-        String name = delay.hasNonNull("key")
-                ? delay.path("key").asText()
-                : "--hex " + delay.path("hex").asText();
+    private static String line(Delay delay) {
+        String scope = delay.scope();
+        String queue = delay.queue();
+        String name = delay.key() != null ? delay.key() : "--hex " + delay.hex();
         String subject = switch (scope) {
             case "queue" -> "any key of " + queue;
             case "unlisted" -> "an unlisted key of " + queue;
             default -> scope + " " + name + " of " + queue;
         };
-        String time = delay.hasNonNull("milliseconds")
-                ? String.format(
-                        Locale.ROOT,
-                        "for up to %,.0f s",
-                        Math.ceil(delay.path("milliseconds").asDouble() / 1000))
+        String time = delay.milliseconds() != null
+                ? String.format(Locale.ROOT, "for up to %,.0f s", Math.ceil(delay.milliseconds() / 1000.0))
                 : "until an operator resumes them";
-        String fate = delay.path("certain").asBoolean() ? " moves" : " may move";
+        String fate = delay.certain() ? " moves" : " may move";
         return RingReport.printable("WARNING: " + subject + fate + "; its deliveries are stopped " + time) + "\n";
     }
 }

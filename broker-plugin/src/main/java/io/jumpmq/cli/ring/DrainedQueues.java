@@ -2,9 +2,8 @@ package io.jumpmq.cli.ring;
 
 import static java.util.stream.Collectors.toSet;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.jumpmq.management.api.rings.StartupQueues;
+import io.jumpmq.management.api.rings.document.DestinationName;
+import io.jumpmq.management.api.rings.document.StatusDocument;
 import java.util.List;
 import java.util.Set;
 
@@ -15,24 +14,11 @@ import java.util.Set;
  * @param retires whether the drain retires the queues, which leaves their pins as they are
  * @param deletes whether the drain deletes the queues, which ends their pins
  */
-record DrainedQueues(JsonNode status, List<String> queues, boolean retires, boolean deletes) {
-    /** The ring's document without the pins that the drain ends, so that a preview does not promise them. */
-    JsonNode withLastingPins() {
-        JsonNode copy = status.deepCopy();
-        for (JsonNode destination : copy.path("destinations")) {
-            if (deletes && queues.contains(RingReport.nameOf(destination)) && destination instanceof ObjectNode one) {
-                one.put("pinned", false);
-            }
-        }
-        return copy;
-    }
+record DrainedQueues(StatusDocument status, List<String> queues, boolean retires, boolean deletes) {
 
     /** A line about the queues that a node's start will bind again; empty if there are none. */
     String warning() {
-        Set<String> inFile = status.path(StartupQueues.FIELD)
-                .valueStream()
-                .map(JsonNode::asText)
-                .collect(toSet());
+        Set<String> inFile = Set.copyOf(status.loadDefinitionsQueues());
         Set<String> keptOff = keptOffByPins();
         List<String> returning = queues.stream()
                 .filter(queue -> inFile.contains(queue) && !keptOff.contains(queue))
@@ -46,15 +32,12 @@ record DrainedQueues(JsonNode status, List<String> queues, boolean retires, bool
 
     /** The destinations that will be pinned at the weight 0. */
     private Set<String> keptOffByPins() {
-        Set<String> onRing = status.path("destinations")
-                .valueStream()
-                .map(RingReport::nameOf)
+        Set<DestinationName> onRing = status.destinations().stream()
+                .map(StatusDocument.Destination::name)
                 .collect(toSet());
-        return status.path("pins")
-                .valueStream()
-                .filter(pin -> !deletes
-                        && (pin.path("weight").asInt() == 0 || (!retires && onRing.contains(RingReport.nameOf(pin)))))
-                .map(RingReport::nameOf)
+        return status.pins().orElse(List.of()).stream()
+                .filter(pin -> !deletes && (pin.weight() == 0 || (!retires && onRing.contains(pin.name()))))
+                .map(pin -> RingFile.name(pin.name()))
                 .collect(toSet());
     }
 }

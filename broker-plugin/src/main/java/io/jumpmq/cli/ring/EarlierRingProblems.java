@@ -2,6 +2,7 @@ package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.management.api.rings.document.StatusDocument;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +21,7 @@ final class EarlierRingProblems {
      * @param ring the broker's document of the ring
      * @param fetch asks the broker for its list
      */
-    static RingProblems of(String vhost, String exchange, JsonNode ring, Supplier<JsonNode> fetch) {
+    static RingProblems of(String vhost, String exchange, StatusDocument ring, Supplier<JsonNode> fetch) {
         JsonNode list;
         try {
             list = fetch.get();
@@ -42,14 +43,14 @@ final class EarlierRingProblems {
     }
 
     /** A row of a queue that has left the ring otherwise, such as a retired one, names the ring. */
-    private static Set<String> queues(JsonNode ring) {
-        Set<String> queues = new HashSet<>(texts(ring.path("indirect_queues")));
-        ring.path("destinations")
-                .valueStream()
-                .filter(destination -> !isExchange(destination))
-                .forEach(queue -> queues.add(queue.path("destination").asText()));
-        ring.path("retirements").forEach(one -> queues.add(one.path("queue").asText()));
-        ring.path("waits").forEach(wait -> queues.add(wait.path("waits_for").asText()));
+    private static Set<String> queues(StatusDocument ring) {
+        Set<String> queues = new HashSet<>(ring.indirectQueues().orElse(List.of()));
+        ring.destinations().stream()
+                .map(StatusDocument.Destination::name)
+                .filter(name -> !name.isExchange())
+                .forEach(queue -> queues.add(queue.destination()));
+        ring.order().retirements().forEach(one -> queues.add(one.queue()));
+        ring.order().waits().forEach(wait -> queues.add(wait.waitsFor()));
         return queues;
     }
 
@@ -71,14 +72,15 @@ final class EarlierRingProblems {
         return gaps;
     }
 
-    private static Optional<String> gapOfRing(JsonNode ring) {
-        if (!ring.path("uncounted_nodes").isEmpty()) {
+    private static Optional<String> gapOfRing(StatusDocument ring) {
+        if (!ring.uncountedNodes().isEmpty()) {
             return Optional.of("messages may be lost unseen behind the ring's exchanges, because these nodes or routers"
                     + " are silent, or run release 0.6.0 or earlier: "
-                    + String.join(", ", texts(ring.path("uncounted_nodes"))));
+                    + String.join(", ", ring.uncountedNodes()));
         }
-        return !ring.has("indirect_queues")
-                        && ring.path("destinations").valueStream().anyMatch(EarlierRingProblems::isExchange)
+        return ring.indirectQueues().isEmpty()
+                        && ring.destinations().stream()
+                                .anyMatch(one -> one.name().isExchange())
                 ? Optional.of("the broker runs release 0.6.0 or earlier, which does not report what happens behind the"
                         + " ring's exchanges")
                 : Optional.empty();
@@ -86,9 +88,5 @@ final class EarlierRingProblems {
 
     private static List<String> texts(JsonNode array) {
         return array.valueStream().map(JsonNode::asText).toList();
-    }
-
-    private static boolean isExchange(JsonNode destination) {
-        return RingFile.isExchange(RingReport.nameOf(destination));
     }
 }

@@ -1,37 +1,50 @@
 package io.jumpmq.cli.ring;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.jumpmq.cli.common.Json;
 import io.jumpmq.management.api.rings.RingWarnings;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.Warning;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.RingChange;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The share of messages that a ring change would move, as text and as fields for JSON. */
 final class MovedTraffic {
     /** No traffic information, as for a comparison of two rings. */
-    static final MovedTraffic UNKNOWN = of(MissingNode.getInstance());
+    static final MovedTraffic UNKNOWN = withoutTraffic(List.of());
 
     private static final int MAX_KEYS = 10;
 
-    private final JsonNode preview;
+    private final Forecast forecast;
     private final String delayWarnings;
 
-    private MovedTraffic(JsonNode preview, String delayWarnings) {
-        this.preview = preview;
+    /** What a command's JSON shows of the forecast. */
+    private final Record shown;
+
+    private final @Nullable ScalingReport scaling;
+
+    private record OfFile(List<Warning> warnings) {}
+
+    private MovedTraffic(Forecast forecast, String delayWarnings, Record shown, @Nullable ScalingReport scaling) {
+        this.forecast = forecast;
         this.delayWarnings = delayWarnings;
+        this.shown = shown;
+        this.scaling = scaling;
     }
 
+    /** Reads the preview of an elastic queue's change, which has some of a ring's fields. */
     static MovedTraffic of(JsonNode preview) {
-        return new MovedTraffic(preview, "");
+        Forecast forecast = JsonRecords.read(preview, Forecast.class);
+        return new MovedTraffic(forecast, "", forecast, null);
     }
 
     /** The forecast for a change of a live ring. Only such a change can move keys that have long delays. */
-    static MovedTraffic ofRing(String vhost, JsonNode preview) {
-        return new MovedTraffic(preview, DelayReport.moving(vhost, preview));
+    static MovedTraffic ofRing(String vhost, Forecast forecast) {
+        return new MovedTraffic(forecast, DelayReport.moving(vhost, forecast), forecast, null);
     }
 
     /**
@@ -39,44 +52,50 @@ final class MovedTraffic {
      * derived from the ring's buckets.
      */
     static MovedTraffic ofFile(RingChange<String> change) {
-        return of(Json.MAPPER.valueToTree(Map.of("warnings", new RingWarnings<>(change, RingFile::shown).ofBuckets())));
+        return withoutTraffic(new RingWarnings<>(change, RingFile::shown).ofBuckets());
     }
 
-    JsonNode document() {
-        return preview;
+    private static MovedTraffic withoutTraffic(List<Warning> warnings) {
+        return new MovedTraffic(
+                new Forecast(null, List.of(), List.of(), 0, List.of(), null, List.of(), warnings),
+                "",
+                new OfFile(warnings),
+                null);
     }
 
-    /** This forecast with one more field. */
-    MovedTraffic with(String field, JsonNode value) {
-        ObjectNode more = Json.MAPPER.createObjectNode();
-        preview.properties().forEach(one -> more.set(one.getKey(), one.getValue()));
-        return new MovedTraffic(more.set(field, value), delayWarnings);
+    Forecast forecast() {
+        return forecast;
+    }
+
+    MovedTraffic with(ScalingReport report) {
+        return new MovedTraffic(forecast, delayWarnings, shown, report);
+    }
+
+    /** Describes what {@code --minimal} has made of the weights; empty without that option. */
+    String scaling() {
+        return scaling == null ? "" : scaling.text();
     }
 
     /** A line for each warning about a ring change. */
     String warnings() {
-        String lines = warningLines(preview);
-        return lines.isEmpty() ? "" : "\n" + lines;
+        return forecast.warnings().isEmpty() ? "" : "\n" + warningLines(forecast.warnings());
     }
 
-    /** A line for each entry in a document's field {@code warnings}. */
-    static String warningLines(JsonNode document) {
-        return document.path("warnings")
-                .valueStream()
-                .map(warning -> "WARNING: "
-                        + RingReport.printable(warning.path("message").asText()) + ".\n")
+    static String warningLines(List<Warning> warnings) {
+        return warnings.stream()
+                .map(warning -> "WARNING: " + RingReport.printable(warning.message()) + ".\n")
                 .collect(Collectors.joining());
     }
 
     /** The share of the messages whose keys move; empty if there has been no traffic. */
     OptionalDouble share() {
-        JsonNode share = preview.path("moved_message_share");
-        return share.isNumber() ? OptionalDouble.of(share.asDouble()) : OptionalDouble.empty();
+        Double share = forecast.movedMessageShare();
+        return share == null ? OptionalDouble.empty() : OptionalDouble.of(share);
     }
 
     /** Whether the change may move a key that an operator has paused in its current queue. */
     boolean movesPausedKeys() {
-        return !PauseReport.moving(preview).isEmpty();
+        return !PauseReport.moving(forecast).isEmpty();
     }
 
     /** Whether the change may move a key whose messages wait for longer than its ordered ring does. */
@@ -102,28 +121,31 @@ final class MovedTraffic {
         share().ifPresent(
                         share -> text.append(conjunction + " about " + RingReport.percent(share) + " of the messages"));
         text.append('\n');
-        JsonNode keys = preview.path("moved_hot_keys");
-        keys.valueStream().limit(MAX_KEYS).map(MovedTraffic::line).forEach(text::append);
+        List<Forecast.HotKey> keys = forecast.movedHotKeys();
+        keys.stream().limit(MAX_KEYS).map(MovedTraffic::line).forEach(text::append);
         if (keys.size() > MAX_KEYS) {
             text.append("and " + (keys.size() - MAX_KEYS) + " more (--format json lists all)\n");
         }
-        for (JsonNode node : preview.path("unanswered_nodes")) {
+        for (String node : forecast.unansweredNodes()) {
             text.append("node " + name(node) + " has not answered: its messages are not counted\n");
         }
-        return text + PauseReport.moving(preview) + delayWarnings + OrderReport.estimate(preview.path("wait"));
+        return text + PauseReport.moving(forecast) + delayWarnings + OrderReport.estimate(forecast.longestWait());
     }
 
-    private static String line(JsonNode key) {
-        return "hot key " + name(key.path("key")) + " ("
-                + RingReport.percent(key.path("share").asDouble()) + " of the messages) moves from "
-                + name(key.path("from")) + " to " + name(key.path("to")) + "\n";
+    private static String line(Forecast.HotKey key) {
+        return "hot key " + name(key.key()) + " ("
+                + RingReport.percent(key.share()) + " of the messages) moves from "
+                + name(key.from()) + " to " + name(key.to()) + "\n";
     }
 
-    private static String name(JsonNode name) {
-        return RingReport.printable(name.asText(RingReport.NO_DESTINATION));
+    static String name(@Nullable String name) {
+        return name == null ? RingReport.NO_DESTINATION : RingReport.printable(name);
     }
 
     void addTo(Map<String, Object> json) {
-        preview.properties().forEach(field -> json.put(field.getKey(), field.getValue()));
+        json.putAll(JsonRecords.write(shown));
+        if (scaling != null) {
+            json.put("minimal", JsonRecords.write(scaling));
+        }
     }
 }

@@ -1,6 +1,6 @@
 package io.jumpmq.cli.ring;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.management.api.rings.document.OrderLoss;
 import io.jumpmq.management.api.rings.document.RingOrder;
 import java.util.List;
@@ -110,19 +110,17 @@ final class OrderReport {
     }
 
     /** Describes the {@code wait} of a preview; empty if there is none. */
-    static String estimate(JsonNode wait) {
-        if (!wait.isObject()) {
+    static String estimate(Forecast.@Nullable Wait wait) {
+        if (wait == null) {
             return "";
         }
         String pause = "The ring is ordered: queues that gain keys pause ";
-        String until = "until " + RingReport.printable(wait.path("queue").asText()) + " has settled "
-                + messages(wait.hasNonNull("messages") ? wait.path("messages").asLong() : null);
-        if (!wait.hasNonNull("seconds")) {
-            String cause = wait.hasNonNull("messages") ? "has settled nothing recently" : "is down";
-            return pause + until + ".\nThat queue " + cause + ". "
-                    + timeout(wait.path("timeout").asLong());
+        String until = "until " + RingReport.printable(wait.queue()) + " has settled " + messages(wait.messages());
+        Double seconds = wait.seconds();
+        if (seconds == null) {
+            String cause = wait.messages() != null ? "has settled nothing recently" : "is down";
+            return pause + until + ".\nThat queue " + cause + ". " + timeout(wait.timeout());
         }
-        double seconds = wait.path("seconds").asDouble();
         return pause
                 + (seconds < 1
                         ? "for less than a second"

@@ -1,8 +1,9 @@
 package io.jumpmq.cli.ring;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.api.rings.document.AbandonedQueue;
 import io.jumpmq.management.api.rings.document.RetiringQueue;
 import io.jumpmq.management.api.rings.document.RingOrder;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -36,20 +37,19 @@ final class RetirementReport {
     }
 
     /** A warning line for each abandoned queue in a ring's document, with the command that retires it. */
-    static String abandoned(JsonNode ring) {
+    static String abandoned(List<AbandonedQueue> queues) {
         StringBuilder text = new StringBuilder();
-        for (JsonNode one : ring.path("abandoned")) {
-            long messages = one.path("messages").asLong();
+        for (AbandonedQueue one : queues) {
             text.append(String.format(
                     Locale.ROOT,
                     "WARNING: the queue %s has %,d message%s, and has had no consumer for %,d s.%s"
                             + " Start its consumer, or retire it with: %s%n",
-                    RingReport.printable(one.path("queue").asText()),
-                    messages,
-                    messages == 1 ? "" : "s",
-                    one.path("milliseconds").asLong() / 1000,
-                    expiry(one.path("expiry_deferred").asBoolean()),
-                    one.path("command").asText()));
+                    RingReport.printable(one.queue()),
+                    one.messages(),
+                    one.messages() == 1 ? "" : "s",
+                    one.milliseconds() / 1000,
+                    expiry(one.expiryDeferred()),
+                    one.command()));
         }
         return text.toString();
     }

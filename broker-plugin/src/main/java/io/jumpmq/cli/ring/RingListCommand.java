@@ -5,9 +5,12 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
-import io.jumpmq.management.api.rings.RingCondition;
-import io.jumpmq.management.api.rings.WorstProblem;
+import io.jumpmq.management.api.rings.document.RingCondition;
+import io.jumpmq.management.api.rings.document.RingSummary;
+import io.jumpmq.management.api.rings.document.WorstProblem;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
+import io.jumpmq.management.http.JsonRecords;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -35,40 +38,47 @@ final class RingListCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         JsonNode rings = broker.rings();
-        console.print(format == Format.json ? Json.pretty(rings) : text(rings));
+        console.print(format == Format.json ? Json.pretty(rings) : text(JsonRecords.readAll(rings, RingSummary.class)));
         return ExitCodes.OK;
     }
 
-    private static String text(JsonNode rings) {
+    private static String text(List<RingSummary> rings) {
         return rings.isEmpty()
                 ? "This virtual host has no consistent-hash exchanges.\n"
                 : Column.table(
                                 rings,
-                                Column.name("exchange", "exchange"),
-                                Column.number("destinations", "destinations"),
-                                Column.number("buckets", "bucket_count"),
-                                Column.share("keys down", "down_share"),
+                                new Column<>("exchange", false, ring -> RingReport.printable(ring.exchange())),
+                                new Column<>("destinations", true, ring -> String.valueOf(ring.destinations())),
                                 new Column<>(
-                                        "ordered",
-                                        false,
-                                        ring -> ring.path("ordered").asBoolean() ? "yes" : "no"),
-                                Column.name("algorithm", "algorithm"),
-                                Column.number("epoch", "epoch"),
-                                Column.name("digest", "digest"),
+                                        "buckets",
+                                        true,
+                                        ring -> String.valueOf(ring.head().bucketCount())),
+                                new Column<>("keys down", true, ring -> RingReport.optionalPercent(ring.downShare())),
+                                new Column<>("ordered", false, ring -> ring.ordered() ? "yes" : "no"),
+                                new Column<>("algorithm", false, RingSummary::algorithm),
+                                new Column<>(
+                                        "epoch",
+                                        true,
+                                        ring -> String.valueOf(ring.head().epoch())),
+                                new Column<>(
+                                        "digest", false, ring -> ring.head().digest()),
                                 new Column<>("backlog", true, RingListCommand::backlog),
                                 new Column<>("worst problem", false, RingListCommand::worstProblem))
-                        + rings.valueStream().map(RetirementReport::abandoned).collect(Collectors.joining());
+                        + rings.stream()
+                                .flatMap(ring -> ring.abandoned().stream())
+                                .map(RetirementReport::abandoned)
+                                .collect(Collectors.joining());
     }
 
-    private static String backlog(JsonNode ring) {
-        return RingProblems.conditionOf(ring)
+    private static String backlog(RingSummary ring) {
+        return ring.condition()
                 .map(RingCondition::messages)
                 .map(String::valueOf)
                 .orElse(Column.NONE);
     }
 
-    private static String worstProblem(JsonNode ring) {
-        return RingProblems.conditionOf(ring).map(RingListCommand::worstProblem).orElse(Column.NONE);
+    private static String worstProblem(RingSummary ring) {
+        return ring.condition().map(RingListCommand::worstProblem).orElse(Column.NONE);
     }
 
     private static String worstProblem(RingCondition condition) {

@@ -6,6 +6,10 @@ import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.management.api.rings.RingWarnings;
 import io.jumpmq.management.api.rings.document.Agreement;
+import io.jumpmq.management.api.rings.document.DestinationName;
+import io.jumpmq.management.api.rings.document.KeyTraffic;
+import io.jumpmq.management.api.rings.document.Load;
+import io.jumpmq.management.api.rings.document.StatusDocument;
 import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
@@ -73,102 +77,92 @@ public final class RingReport {
     /**
      * A table of each destination's expected share, and its observed shares of the messages and of the sampled keys.
      */
-    private static String observed(JsonNode uniformity) {
-        StringBuilder text = new StringBuilder();
-        List<String> names = new ArrayList<>();
-        for (JsonNode destination : uniformity.path("destinations")) {
-            names.add(shownDestination(destination));
-        }
-        int width = nameWidth(names);
-        text.append(String.format(
+    private static String observed(StatusDocument ring) {
+        int width = nameWidth(ring.destinations().stream()
+                .map(one -> shownDestination(one.name()))
+                .toList());
+        StringBuilder text = new StringBuilder(String.format(
                 Locale.ROOT,
                 "%n%s  expected  messages since epoch  keys in the sample%n",
                 padded("destination", width)));
-        int row = 0;
-        for (JsonNode destination : uniformity.path("destinations")) {
-            text.append(padded(names.get(row++), width))
+        for (StatusDocument.Destination one : ring.destinations()) {
+            text.append(padded(shownDestination(one.name()), width))
                     .append(String.format(
                             Locale.ROOT,
                             "  %8s  %11d  %7s  %8d  %8s%n",
-                            percent(destination.path("share").asDouble()),
-                            destination.path("routed").asLong(),
-                            optionalPercent(destination.path("routed_share")),
-                            destination.path("sampled_keys").asLong(),
-                            optionalPercent(destination.path("sampled_share"))));
+                            percent(one.share()),
+                            one.routed(),
+                            optionalPercent(one.routedShare()),
+                            one.sampledKeys(),
+                            optionalPercent(one.sampledShare())));
         }
         return text.toString();
     }
 
-    /** Describes the messages that the nodes have routed, from the answer of the uniformity resource. */
-    static String traffic(JsonNode uniformity, boolean byDestination) {
-        StringBuilder text = new StringBuilder(byDestination ? observed(uniformity) : "");
+    /** Describes the messages that the nodes have routed. */
+    static String traffic(StatusDocument ring, boolean byDestination) {
+        StringBuilder text = new StringBuilder(byDestination ? observed(ring) : "");
         text.append(String.format(
                 Locale.ROOT,
                 "%nmessages      %,d routed, %,d unroutable since epoch %d%n",
-                uniformity.path("routed").asLong(),
-                uniformity.path("unroutable").asLong(),
-                uniformity.path("epoch").asLong()));
-        for (JsonNode node : uniformity.path("unanswered_nodes")) {
+                ring.routed(),
+                ring.unroutable(),
+                ring.epoch()));
+        for (String node : ring.keys().unansweredNodes()) {
             text.append("incomplete    node ")
-                    .append(printable(node.asText()))
+                    .append(printable(node))
                     .append(" has not answered: its messages and keys are not counted\n");
         }
         text.append(String.format(
                 Locale.ROOT,
                 "keys          about %,d distinct, %,d of them sampled%n",
-                uniformity.path("distinct_keys").asLong(),
-                uniformity.path("sampled_keys").asLong()));
-        if (uniformity.path("p_value").isNumber()) {
+                ring.keys().distinctKeys(),
+                ring.sampledKeys()));
+        StatusDocument.Uniformity test = ring.uniformity();
+        if (test.pValue() != null) {
             text.append(String.format(
                     Locale.ROOT,
                     "chi-squared   %.2f on %d degrees of freedom, p = %.4f, max/mean %.3f%n",
-                    uniformity.path("chi_squared").asDouble(),
-                    uniformity.path("degrees_of_freedom").asInt(),
-                    uniformity.path("p_value").asDouble(),
-                    uniformity.path("max_to_mean").asDouble()));
+                    test.chiSquared(),
+                    test.degreesOfFreedom(),
+                    test.pValue(),
+                    test.maxToMean()));
         }
         text.append("verdict       ")
-                .append(uniformity.path("verdict").asText())
-                .append(unevenLoad(uniformity.path("load"))
+                .append(test.verdict())
+                .append(unevenLoad(ring.load())
                         .map(load -> "; WARNING: " + load)
                         .orElse(""))
                 .append('\n');
-        for (JsonNode hot : uniformity.path("hot_keys")) {
+        for (KeyTraffic.HotKey hot : ring.keys().hotKeys()) {
             text.append(String.format(
                     Locale.ROOT,
                     "hot key       %s: %s of all messages, to %s%n",
-                    label(hot.path("key").asText()),
-                    percent(hot.path("share").asDouble()),
-                    shownDestination(hot)));
+                    label(hot.key()),
+                    percent(hot.share()),
+                    hot.destination().map(RingReport::shownDestination).orElse("")));
         }
         return text.toString();
     }
 
     /** Names the busiest destination if the {@code load} of a report is uneven. */
-    public static Optional<String> unevenLoad(JsonNode load) {
-        return load.path("verdict").asText().equals("uneven")
+    public static Optional<String> unevenLoad(@Nullable Load load) {
+        return load != null && load.verdict().equals("uneven")
                 ? Optional.of(String.format(
                         Locale.ROOT,
                         "the load is uneven: %s gets %s of the messages, %.2f times its share",
-                        printable(load.path("busiest").asText()),
-                        percent(load.path("share").asDouble()),
-                        load.path("ratio").asDouble()))
+                        MovedTraffic.name(load.busiest()),
+                        percent(load.share()),
+                        load.ratio()))
                 : Optional.empty();
     }
 
-    private static String shownDestination(JsonNode destination) {
-        return cell(nameOf(destination));
+    private static String shownDestination(DestinationName name) {
+        return cell(RingFile.name(name));
     }
 
-    /** The name that {@link RingFile} gives to a destination of the broker's documents. */
-    static String nameOf(JsonNode destination) {
-        return RingFile.name(
-                destination.path("destination").asText(),
-                destination.path("destination_type").asText().equals("exchange"));
-    }
-
-    private static String optionalPercent(JsonNode share) {
-        return share.isNumber() ? percent(share.asDouble()) : "-";
+    static String optionalPercent(@Nullable Double share) {
+        return share == null ? "-" : percent(share);
     }
 
     /**
@@ -184,7 +178,7 @@ public final class RingReport {
             String title, RingPlan<String> plan, MovedTraffic traffic, Map<String, Integer> pins, Format format) {
         return format == Format.json
                 ? Json.pretty(json(plan, traffic, pins))
-                : plan(title, plan, pins, movement(plan.change(), traffic)) + ScalingReport.text(traffic.document());
+                : plan(title, plan, pins, movement(plan.change(), traffic)) + traffic.scaling();
     }
 
     private static String plan(String title, RingPlan<String> plan, Map<String, Integer> pins, String movement) {
@@ -232,7 +226,7 @@ public final class RingReport {
                                 + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given")
                                 + minimum(plan.change())
                                 + traffic.warnings())
-                + ScalingReport.text(traffic.document());
+                + traffic.scaling();
     }
 
     /** Describes a plan, and the current ring on each node. */

@@ -1,43 +1,27 @@
 package io.jumpmq.cli.ring;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.jumpmq.management.api.rings.MinimalChange;
+import io.jumpmq.management.api.rings.document.Scaling;
+import io.jumpmq.management.http.Inline;
 import java.util.Locale;
 
-/** Formats what {@code --minimal} has made of the wanted weights. */
-final class ScalingReport {
-    /** Whether the wanted shares depend on weights that the command does not name. */
-    static final String RELATIVE = "relative";
-
-    /** Whether the ring's last change has already had this command's effect. */
-    static final String REPEATED = "repeated";
-
-    private ScalingReport() {}
-
-    /** Describes the scaling in a preview; empty if there is none. */
-    static String text(JsonNode preview) {
-        JsonNode scaling = preview.path(MinimalChange.FIELD);
-        if (scaling.isMissingNode()) {
-            return "";
-        }
-        JsonNode weights = scaling.path("weights");
+/**
+ * What {@code --minimal} has made of the wanted weights, as text and as a part of a command's JSON.
+ *
+ * @param relative whether the wanted shares depend on weights that the command does not name
+ * @param repeated whether the ring's last change has already had this command's effect
+ */
+record ScalingReport(@Inline Scaling scaling, boolean relative, boolean repeated) {
+    String text() {
         int width = RingReport.nameWidth(
-                weights.valueStream().map(RingReport::nameOf).toList());
+                scaling.weights().stream().map(one -> RingFile.name(one.name())).toList());
         StringBuilder text = new StringBuilder("\nWeights with --minimal\n")
                 .append(RingReport.padded("destination", width))
                 .append("  wanted  scaled\n");
-        for (JsonNode one : weights) {
-            text.append(RingReport.padded(RingReport.nameOf(one), width))
-                    .append(String.format(
-                            Locale.ROOT,
-                            "  %6d  %6d\n",
-                            one.path("wanted").asInt(),
-                            one.path("weight").asInt()));
+        for (Scaling.Weight one : scaling.weights()) {
+            text.append(RingReport.padded(RingFile.name(one.name()), width))
+                    .append(String.format(Locale.ROOT, "  %6d  %6d\n", one.wanted(), one.weight()));
         }
-        return text
-                + rounding(scaling.path("rounding_error").asDouble())
-                + repetition(scaling)
-                + MovedTraffic.warningLines(scaling);
+        return text + rounding(scaling.roundingError()) + repetition() + MovedTraffic.warningLines(scaling.warnings());
     }
 
     private static String rounding(double error) {
@@ -46,12 +30,12 @@ final class ScalingReport {
                 : "The error from rounding is at most " + RingReport.percent(error) + " of a destination's share.\n";
     }
 
-    private static String repetition(JsonNode scaling) {
-        if (scaling.path(REPEATED).asBoolean()) {
+    private String repetition() {
+        if (repeated) {
             return "The ring's last change has already scaled these weights. To get other shares, name every"
                     + " destination.\n";
         }
-        return scaling.path(RELATIVE).asBoolean()
+        return relative
                 ? "The other destinations count with their present weights. In a script, name every destination, so"
                         + " that each run gives the same shares.\n"
                 : "";

@@ -1,11 +1,10 @@
 package io.jumpmq.cli.ring;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
-import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.management.api.rings.MinimalChange;
+import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.text.Shell;
@@ -113,13 +112,11 @@ final class WeightChange {
         if (minimal == null) {
             return forecast;
         }
-        JsonNode preview = forecast.document();
+        Forecast preview = forecast.forecast();
         minimal.stall(preview).ifPresent(reason -> {
             throw new RefusedException(RingReport.printable(reason));
         });
-        Map<String, Object> document = minimal.document(preview, pins::containsKey, RingFile::plain);
-        document.put(ScalingReport.RELATIVE, minimal.isRelative());
-        document.put(ScalingReport.REPEATED, isRepeated);
-        return forecast.with(MinimalChange.FIELD, Json.MAPPER.valueToTree(document));
+        return forecast.with(new ScalingReport(
+                minimal.document(preview, pins::containsKey, RingFile::plain), minimal.isRelative(), isRepeated));
     }
 }

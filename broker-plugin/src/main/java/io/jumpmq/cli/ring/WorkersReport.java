@@ -2,10 +2,8 @@ package io.jumpmq.cli.ring;
 
 import static io.jumpmq.cli.ring.RingReport.printable;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import io.jumpmq.management.api.rings.document.RingWorkers.Worker;
-import io.jumpmq.management.http.JsonRecords;
 import java.util.List;
 import java.util.Locale;
 
@@ -16,12 +14,8 @@ final class WorkersReport {
 
     private WorkersReport() {}
 
-    /** Empty if the ring's document has no workers, as with a broker of an earlier release. */
-    static String of(JsonNode ring) {
-        if (!ring.hasNonNull(RingWorkers.FIELD)) {
-            return "";
-        }
-        RingWorkers workers = JsonRecords.read(ring.get(RingWorkers.FIELD), RingWorkers.class);
+    /** Describes a ring's workers, and what the user cannot see of them. */
+    static String of(RingWorkers workers) {
         return "\n" + table(workers) + gaps(workers) + note(workers);
     }
 

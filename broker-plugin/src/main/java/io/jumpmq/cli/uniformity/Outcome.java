@@ -1,14 +1,13 @@
 package io.jumpmq.cli.uniformity;
 
-import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.ring.RingReport;
 import io.jumpmq.management.api.rings.RingLoad;
+import io.jumpmq.management.api.rings.document.Load;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -60,11 +59,11 @@ record Outcome(
         boolean isJudged = test == null && maxLoad != null;
         return load == null || isJudged
                 ? Optional.empty()
-                : RingReport.unevenLoad(Json.MAPPER.valueToTree(loadDocument()))
+                : RingReport.unevenLoad(loadDocument())
                         .map(text -> text + " (--by-message with --max-load makes that a failure)");
     }
 
-    @Nullable Map<String, @Nullable Object> loadDocument() {
+    @Nullable Load loadDocument() {
         return load == null
                 ? null
                 : load.document(index -> destinations.get(index).name());

@@ -2,6 +2,8 @@ package io.jumpmq.cli.uniformity;
 
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.ring.RingReport;
+import io.jumpmq.management.api.rings.document.Load;
+import io.jumpmq.management.http.JsonRecords;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -83,7 +85,8 @@ final class UniformityReport {
         json.put("busiest", result.busiest().name());
         json.put("max_to_mean", result.busiest().load());
         json.put("max_load", result.maxLoad());
-        json.put("load", result.loadDocument());
+        Load load = result.loadDocument();
+        json.put("load", load == null ? null : JsonRecords.write(load));
         json.put("destinations", result.destinations());
         return Json.pretty(json);
     }

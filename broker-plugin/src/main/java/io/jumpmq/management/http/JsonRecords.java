@@ -110,9 +110,20 @@ public final class JsonRecords {
         } else if (node.isNull() || node.isMissingNode()) {
             return ((Class<?>) type).isPrimitive() ? scalar(node, type) : null;
         } else if (type == Object.class) {
-            return node;
+            return untyped(node);
         }
         return ((Class<?>) type).isRecord() ? record(node, (Class<?>) type) : scalar(node, type);
+    }
+
+    private static @Nullable Object untyped(JsonNode node) {
+        if (node.isObject()) {
+            return map(node, Object.class);
+        } else if (node.isArray()) {
+            return list(node, Object.class);
+        } else if (node.isBoolean()) {
+            return node.booleanValue();
+        }
+        return node.isNumber() ? node.numberValue() : node.textValue();
     }
 
     private static Object scalar(JsonNode node, Type type) {
@@ -127,18 +138,28 @@ public final class JsonRecords {
         };
     }
 
-    /** Reads an {@code Optional}, a list or a map. Values of the type {@code Object} stay JSON trees. */
+    /** Reads an {@code Optional}, a list or a map.  */
     private static @Nullable Object container(JsonNode node, ParameterizedType type) {
         Type[] arguments = type.getActualTypeArguments();
         Type element = arguments[arguments.length - 1];
         if (type.getRawType() == Optional.class) {
             return node.isMissingNode() ? Optional.empty() : Optional.ofNullable(value(node, element));
         } else if (type.getRawType() == List.class) {
-            return node.valueStream().map(item -> value(item, element)).toList();
+            return list(node, element);
         }
+        return node.isObject() ? map(node, element) : null;
+    }
+
+    private static List<@Nullable Object> list(JsonNode array, Type element) {
+        List<@Nullable Object> items = new ArrayList<>();
+        array.forEach(item -> items.add(value(item, element)));
+        return items;
+    }
+
+    private static Map<String, @Nullable Object> map(JsonNode object, Type element) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        node.properties().forEach(entry -> map.put(entry.getKey(), value(entry.getValue(), element)));
-        return node.isObject() ? map : null;
+        object.properties().forEach(entry -> map.put(entry.getKey(), value(entry.getValue(), element)));
+        return map;
     }
 
     private static @Nullable Object get(Field field, Record value) {
@@ -155,7 +176,10 @@ public final class JsonRecords {
         for (RecordComponent component : type.getRecordComponents()) {
             Method accessor = component.getAccessor();
             accessor.setAccessible(true); // The record need not be public.
-            String name = component.getName().replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
+            FieldName given = component.getAnnotation(FieldName.class);
+            String name = given != null
+                    ? given.value()
+                    : component.getName().replaceAll("[A-Z]", "_$0").toLowerCase(Locale.ROOT);
             fields.add(
                     new Field(name, component.getGenericType(), component.isAnnotationPresent(Inline.class), accessor));
             types.add(component.getType());

@@ -6,7 +6,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.management.Api;
+import io.jumpmq.management.api.rings.document.StatusDocument;
+import io.jumpmq.management.http.JsonRecords;
 import java.util.Arrays;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,7 +26,7 @@ class RingProblemsTest {
     }
 
     private static RingHealth health(String ring, String list) {
-        return new RingHealth("/", json(ring), RingProblems.of("/", "orders", json(ring), () -> json(list)));
+        return new RingHealth("/", json(ring), Map.of()).withProblems("orders", () -> json(list));
     }
 
     private static String row(String queue, String severity) {
@@ -51,9 +54,9 @@ class RingProblemsTest {
         JsonNode ring = json(RING + ",'worst_problem':{'kind':'queues_down','severity':'critical','queue':'retiring',"
                 + "'of_a_later_release':1},'incomplete':['a reason']," + list(row("any", "critical")));
 
-        RingHealth health = new RingHealth("/", ring, RingProblems.of("/", "orders", ring, () -> {
+        RingHealth health = new RingHealth("/", ring, Map.of()).withProblems("orders", () -> {
             throw new AssertionError("asked for the list");
-        }));
+        });
 
         assertThat(health.objection()).contains("a critical problem affects any, retiring");
         assertThat(health.banner()).startsWith("CRITICAL: queue 'any'").endsWith("INCOMPLETE: a reason.\n");
@@ -111,9 +114,10 @@ class RingProblemsTest {
 
     @Test
     void aRefusedListIsIncomplete() {
-        RingProblems problems = RingProblems.of("/", "orders", json(RING), () -> {
-            throw new ManagementException(401, "access refused", MissingNode.getInstance());
-        });
+        RingProblems problems =
+                RingProblems.of("/", "orders", JsonRecords.read(json(RING), StatusDocument.class), json(RING), () -> {
+                    throw new ManagementException(401, "access refused", MissingNode.getInstance());
+                });
 
         assertThat(problems.gaps()).containsExactly("the list of problems is not available: access refused");
     }

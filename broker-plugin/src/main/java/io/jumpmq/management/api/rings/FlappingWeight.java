@@ -7,6 +7,7 @@ import io.jumpmq.broker.exchange.Rebinds;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.plugin.Destination;
@@ -76,8 +77,8 @@ public record FlappingWeight(ExchangeRecord ring, List<Flap> flaps) {
                 .next(advice() + ".", command());
     }
 
-    RingWarnings.Warning warning() {
-        return new RingWarnings.Warning(
+    Warning warning() {
+        return new Warning(
                 ProblemKind.WEIGHT_FLAPPING.text(),
                 "binds have changed the weight of " + first().kind() + " '"
                         + first().destination.name() + "' back and forth, most recently " + change() + "." + others()

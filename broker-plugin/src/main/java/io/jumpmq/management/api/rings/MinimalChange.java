@@ -2,8 +2,10 @@ package io.jumpmq.management.api.rings;
 
 import static java.util.stream.Collectors.joining;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.jumpmq.management.api.rings.RingWarnings.Warning;
+import io.jumpmq.management.api.rings.document.DestinationName;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.Scaling;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
@@ -27,8 +29,8 @@ import java.util.stream.Stream;
  * @param <D> how the ring identifies a destination
  */
 public final class MinimalChange<D> {
-    /** The field of a request that asks for such a change, and of a preview that describes it. */
-    public static final String FIELD = "minimal";
+    /** The field of a request that asks for such a change. */
+    static final String FIELD = "minimal";
 
     /** A ring that is too small should be enlarged until its smallest weight is at least this. */
     private static final int RECOMMENDED_WEIGHT = 100;
@@ -173,15 +175,10 @@ public final class MinimalChange<D> {
 
     /**
      * Why the change would stall an ordered ring, with the alternatives; empty if it would not.
-     *
-     * @param forecast the change's {@link RingForecast}
      */
-    public Optional<String> stall(JsonNode forecast) {
-        List<String> queues = forecast.path("wait")
-                .path(RingForecast.WITHOUT_CONSUMERS)
-                .valueStream()
-                .map(JsonNode::asText)
-                .toList();
+    public Optional<String> stall(Forecast forecast) {
+        Forecast.Wait wait = forecast.longestWait();
+        List<String> queues = wait == null ? List.of() : wait.withoutConsumers();
         if (queues.isEmpty()) {
             return Optional.empty();
         }
@@ -195,32 +192,25 @@ public final class MinimalChange<D> {
     }
 
     /**
-     * The value of a preview's field {@value #FIELD}.
+     * Describes the scaling, for a preview.
      *
-     * @param forecast the change's {@link RingForecast}
      * @param isPinned whether a destination is pinned after the change
      */
-    public Map<String, Object> document(JsonNode forecast, Predicate<D> isPinned, Function<D, String> plainNames) {
-        List<Map<String, Object>> all = new ArrayList<>();
-        weights().forEach((destination, weight) -> {
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("destination", plainNames.apply(destination));
-            one.put("destination_type", names.isQueue().test(destination) ? "queue" : "exchange");
-            one.put("weight_before", present.getOrDefault(destination, 0));
-            one.put("wanted", scaled.wanted().getOrDefault(destination, 0));
-            one.put("weight", weight);
-            all.add(one);
-        });
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("weights", all);
-        map.put("rounding_error", scaled.roundingError());
-        map.put("warnings", warnings(forecast, isPinned));
-        return map;
+    public Scaling document(Forecast forecast, Predicate<D> isPinned, Function<D, String> plainNames) {
+        List<Scaling.Weight> all = new ArrayList<>();
+        weights()
+                .forEach((one, weight) -> all.add(new Scaling.Weight(
+                        DestinationName.of(
+                                plainNames.apply(one), !names.isQueue().test(one)),
+                        present.getOrDefault(one, 0),
+                        scaled.wanted().getOrDefault(one, 0),
+                        weight)));
+        return new Scaling(all, scaled.roundingError(), warnings(forecast, isPinned));
     }
 
-    private List<Warning> warnings(JsonNode forecast, Predicate<D> isPinned) {
+    private List<Warning> warnings(Forecast forecast, Predicate<D> isPinned) {
         List<Warning> all = new ArrayList<>();
-        if (forecast.hasNonNull("wait")) {
+        if (forecast.longestWait() != null) {
             all.add(new Warning(
                     "all_wait",
                     "the ring is ordered, so all queues that gain keys (" + list(whoseWeightChanges(1))

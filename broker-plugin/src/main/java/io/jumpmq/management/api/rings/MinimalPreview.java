@@ -1,18 +1,15 @@
 package io.jumpmq.management.api.rings;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.api.rings.document.ChangeDocument;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
-import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingPlan;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** The HTTP API's preview of a {@link MinimalChange}. */
 final class MinimalPreview {
@@ -25,10 +22,8 @@ final class MinimalPreview {
      * @param describe gives the ordinary preview of a change
      * @throws HttpError if the ring cannot take the scaled weights, or would stall
      */
-    static Map<String, @Nullable Object> of(
-            Call call,
-            RingChange<RingMember> unscaled,
-            Function<RingChange<RingMember>, Map<String, @Nullable Object>> describe) {
+    static ChangeDocument.Scaled of(
+            Call call, RingChange<RingMember> unscaled, Function<RingChange<RingMember>, ChangeDocument> describe) {
         Map<RingMember, Integer> named = new LinkedHashMap<>();
         unscaled.weights().forEach((member, weight) -> {
             if (weight.changed()) {
@@ -45,14 +40,11 @@ final class MinimalPreview {
         minimal.misfit(buckets -> RingMemory.reserveBuckets(call, buckets)).ifPresent(MinimalPreview::refuse);
         // The ring grows by at most its own size before it shrinks again.
         RingMemory.reserveBuckets(call, 2L * unscaled.before().bucketCount());
-        Map<String, @Nullable Object> preview =
+        ChangeDocument preview =
                 describe.apply(RingPlan.of(unscaled.before(), minimal.weights()).change());
-        JsonNode forecast = Json.node(Json.text(Collections.singletonMap("wait", preview.get("wait"))));
-        minimal.stall(forecast).ifPresent(MinimalPreview::refuse);
-        preview.put(
-                MinimalChange.FIELD,
-                minimal.document(forecast, member -> isPinned(call, member), MinimalPreview::name));
-        return preview;
+        minimal.stall(preview.forecast()).ifPresent(MinimalPreview::refuse);
+        return new ChangeDocument.Scaled(
+                preview, minimal.document(preview.forecast(), member -> isPinned(call, member), MinimalPreview::name));
     }
 
     private static String name(RingMember member) {

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.plugin.Destination;
@@ -95,8 +96,8 @@ public record NestedRing(ExchangeRecord outer, ExchangeRecord inner) {
         return (outer.seed() + 1) % (Ring.MAX_SEED + 1);
     }
 
-    RingWarnings.Warning warning() {
-        return new RingWarnings.Warning(ProblemKind.NESTED_RINGS.text(), message());
+    Warning warning() {
+        return new Warning(ProblemKind.NESTED_RINGS.text(), message());
     }
 
     public Map<String, @Nullable Object> problem() {

@@ -10,6 +10,7 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingState;
@@ -128,14 +129,14 @@ final class RingDeadEnds {
     }
 
     /** @param showsKeys whether the user may read the ring's messages, of which a routing key is a part */
-    Stream<RingWarnings.Warning> warnings(boolean showsKeys) {
+    Stream<Warning> warnings(boolean showsKeys) {
         return state.weights().keySet().stream()
                 .filter(this::isDeadEnd)
                 .map(member -> warning(member.destination().name(), showsKeys));
     }
 
-    private RingWarnings.Warning warning(String exchange, boolean showsKey) {
-        return new RingWarnings.Warning(
+    private Warning warning(String exchange, boolean showsKey) {
+        return new Warning(
                 KIND,
                 "the destination exchange '" + exchange + "' has led "
                         + Problem.counted(totals.getOrDefault(exchange, 0L), "message")

@@ -15,24 +15,21 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.stats.LongDelay;
 import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.LeaderRequests;
+import io.jumpmq.management.api.rings.document.HeldKeys;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The {@linkplain LongDelay delays} in an ordered ring's queues that outlast the ring's wait. If a change moves a key that
  * has such a delay, the wait times out, and the key's newer messages overtake its older ones.
  */
 final class RingDelays {
-    static final String FIELD = "long_delays";
 
     /** The most keys and tenants that are named for a ring. Each queue has an equal share. */
     private static final int MAX_NAMED = 1_000;
@@ -46,12 +43,12 @@ final class RingDelays {
     }
 
     /** The long delays of the ring's queues that this node leads. */
-    List<Map<String, @Nullable Object>> own(ExchangeRecord exchange, ConsistentHashRouter ring) {
+    List<HeldKeys.Delay> own(ExchangeRecord exchange, ConsistentHashRouter ring) {
         RingOrdering ordering = exchange.ordering();
         if (ordering == null || ordering.timeoutMillis() == 0) {
             return List.of();
         }
-        List<Map<String, @Nullable Object>> all = new ArrayList<>();
+        List<HeldKeys.Delay> all = new ArrayList<>();
         Set<RingMember> members = ring.state().weights().keySet();
         for (RingMember member : members) {
             if (member.destination() instanceof QueueRecord queue && mayHaveDelays(queue)) {
@@ -83,18 +80,16 @@ final class RingDelays {
         }
     }
 
-    private static Map<String, @Nullable Object> document(
-            ConsistentHashRouter ring, QueueRecord queue, LongDelay delay) {
+    private static HeldKeys.Delay document(ConsistentHashRouter ring, QueueRecord queue, LongDelay delay) {
         boolean isNamed = delay.scope() == LongDelay.Scope.KEY || delay.scope() == LongDelay.Scope.TENANT;
         OptionalLong hash = hashOf(ring, queue, delay);
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("queue", queue.name());
-        map.put("scope", delay.scope().name().toLowerCase(Locale.ROOT));
-        map.put("key", isNamed ? KeyFields.text(delay.name()) : null);
-        map.put("hex", isNamed ? HexFormat.of().formatHex(delay.name()) : null);
-        map.put("hash", hash.isEmpty() ? null : HexFormat.of().toHexDigits(hash.getAsLong()));
-        map.put("milliseconds", delay.millis() == LongDelay.ENDLESS ? null : delay.millis());
-        return map;
+        return new HeldKeys.Delay(
+                queue.name(),
+                delay.scope().name().toLowerCase(Locale.ROOT),
+                isNamed ? KeyFields.text(delay.name()) : null,
+                isNamed ? HexFormat.of().formatHex(delay.name()) : null,
+                hash.isEmpty() ? null : HexFormat.of().toHexDigits(hash.getAsLong()),
+                delay.millis() == LongDelay.ENDLESS ? null : delay.millis());
     }
 
     /** The hash that the ring computes for the delayed messages; empty if it is unknown, or they may have several. */

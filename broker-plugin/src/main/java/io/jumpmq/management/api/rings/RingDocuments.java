@@ -7,11 +7,13 @@ import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
+import io.jumpmq.management.api.rings.document.ChangeDocument;
 import io.jumpmq.management.api.rings.document.DestinationName;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.Pin;
 import io.jumpmq.management.api.rings.document.RingHead;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
-import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.DestinationCodec;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
@@ -60,24 +62,10 @@ public final class RingDocuments {
         return new DestinationName(Documents.name(member.destination()), Documents.kind(member.destination()));
     }
 
-    /** The fields with a destination's name and type. */
-    static Map<String, @Nullable Object> destination(RingMember member) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("destination", Documents.name(member.destination()));
-        map.put("destination_type", Documents.kind(member.destination()));
-        return map;
-    }
-
     /** A ring's pins, each with its destination and weight. */
-    static List<Map<String, Object>> pins(VirtualHost vhost, String exchange) {
+    static List<Pin> pins(VirtualHost vhost, String exchange) {
         return vhost.operatorWeights().pins(exchange).stream()
-                .map(pin -> Map.<String, Object>of(
-                        "destination",
-                        pin.destination(),
-                        "destination_type",
-                        Documents.kind(pin.kind()),
-                        "weight",
-                        pin.weight()))
+                .map(pin -> new Pin(new DestinationName(pin.destination(), Documents.kind(pin.kind())), pin.weight()))
                 .toList();
     }
 
@@ -96,56 +84,52 @@ public final class RingDocuments {
     }
 
     /** Describes a change: its commands, and the shares of keys that move between destinations. */
-    static Map<String, @Nullable Object> change(RingChange<RingMember> change, RingReachability reachability) {
+    static ChangeDocument change(
+            RingChange<RingMember> change, RingReachability reachability, Forecast forecast, List<Pin> pins) {
         RingState<RingMember> before = change.before();
         RingState<RingMember> after = change.after();
-        List<Map<String, @Nullable Object>> destinations = new ArrayList<>();
-        List<Map<String, @Nullable Object>> commands = new ArrayList<>();
+        List<ChangeDocument.Destination> destinations = new ArrayList<>();
+        List<ChangeDocument.Command> commands = new ArrayList<>();
         change.weights().forEach((member, weight) -> {
-            Map<String, @Nullable Object> destination = reachability.document(member);
-            destination.put("weight_before", weight.before());
-            destination.put("weight_after", weight.after());
-            destination.put("share_before", share(weight.before(), before));
-            destination.put("share_after", share(weight.after(), after));
-            destinations.add(destination);
+            destinations.add(new ChangeDocument.Destination(
+                    name(member),
+                    reachability.node(member.destination()),
+                    reachability.state(member.destination()),
+                    weight.before(),
+                    weight.after(),
+                    share(weight.before(), before),
+                    share(weight.after(), after)));
             if (weight.changed()) {
-                Map<String, @Nullable Object> command = new LinkedHashMap<>();
-                command.put("command", weight.after() == 0 ? "unbind" : "bind");
-                command.putAll(destination(member));
-                command.put("weight", weight.after());
-                commands.add(command);
+                commands.add(new ChangeDocument.Command(
+                        weight.after() == 0 ? "unbind" : "bind", name(member), weight.after()));
             }
         });
         Movement<RingMember> movement = change.movement();
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("before", JsonRecords.write(head(before)));
-        map.put("after", JsonRecords.write(head(after)));
-        map.put("moved", movement.total());
-        map.put("moved_minimum", RingWarnings.minimum(change));
-        map.put("moved_to_down", reachability.movedToDown(change));
-        map.put("commands", commands);
-        map.put(
-                "flows",
+        return new ChangeDocument(
+                head(before),
+                head(after),
+                movement.total(),
+                RingWarnings.minimum(change),
+                reachability.movedToDown(change),
+                commands,
                 movement.largestFlows(MAX_FLOWS).stream()
                         .map(RingDocuments::flow)
-                        .toList());
-        if (movement.flowCount() > MAX_FLOWS) {
-            map.put("flows_omitted", movement.flowCount() - MAX_FLOWS);
-        }
-        map.put("destinations", destinations);
-        return map;
+                        .toList(),
+                Optional.of(movement.flowCount() - MAX_FLOWS).filter(omitted -> omitted > 0),
+                destinations,
+                forecast,
+                pins);
     }
 
-    private static Map<String, @Nullable Object> flow(Movement.Flow<RingMember> flow) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+    private static ChangeDocument.Flow flow(Movement.Flow<RingMember> flow) {
         RingMember from = flow.from();
         RingMember to = flow.to();
-        map.put("from", from == null ? null : Documents.name(from.destination()));
-        map.put("from_type", from == null ? null : Documents.kind(from.destination()));
-        map.put("to", to == null ? null : Documents.name(to.destination()));
-        map.put("to_type", to == null ? null : Documents.kind(to.destination()));
-        map.put("share", flow.share());
-        return map;
+        return new ChangeDocument.Flow(
+                from == null ? null : Documents.name(from.destination()),
+                from == null ? null : Documents.kind(from.destination()),
+                to == null ? null : Documents.name(to.destination()),
+                to == null ? null : Documents.kind(to.destination()),
+                flow.share());
     }
 
     /** The fields of a ring file. It has a seed and pins only if the ring does, so that earlier releases can read it. */

@@ -1,12 +1,12 @@
 package io.jumpmq.management.api.rings;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.RingKey;
-import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.management.api.common.Documents;
-import io.jumpmq.management.http.Json;
+import io.jumpmq.management.api.rings.document.DestinationState;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.Forecast.Wait;
+import io.jumpmq.management.api.rings.document.HeldKeys;
+import io.jumpmq.management.api.rings.document.KeyTraffic;
+import io.jumpmq.management.api.rings.document.RingOrder;
 import io.jumpmq.ring.RingChange;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,155 +19,110 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates what a ring change does to the ring's traffic. It works on the ring's JSON status document and not on the
- * broker's objects, so that the command line can use it too, even for queues that do not exist yet.
+ * Estimates what a ring change does to the ring's traffic. It works on parts of the ring's document and not on the broker's objects,
+ * so that the command line can use it too, even for queues that do not exist yet.
  *
  * @param <D> how the change identifies a destination
  */
 public final class RingForecast<D> {
-    /** The field of a wait that names the queues which lose keys, and have a backlog and no consumer. */
-    static final String WITHOUT_CONSUMERS = "without_consumers";
-
     private static final int MAX_PAUSED_KEYS = 100;
 
     private final RingChange<D> change;
-    private final JsonNode status;
     private final Function<D, String> names;
-    private final Function<D, JsonNode> destinations;
+    private final Map<D, DestinationState> states;
     private final Set<D> retiring;
 
     /**
-     * Creates a forecast for a change that retires no queue.
+     * Creates a forecast.
      *
-     * @param destinations gives a destination's document, or a missing JSON node if it does not exist
-     */
-    public RingForecast(
-            RingChange<D> change, JsonNode status, Function<D, String> names, Function<D, JsonNode> destinations) {
-        this(change, status, names, destinations, Set.of());
-    }
-
-    /**
-     * Creates a forecast for a change that may retire queues.
-     *
+     * @param states of those destinations that exist
      * @param retiring the queues whose backlogs move with their keys
      */
     public RingForecast(
-            RingChange<D> change,
-            JsonNode status,
-            Function<D, String> names,
-            Function<D, JsonNode> destinations,
-            Set<D> retiring) {
-        this.retiring = retiring;
+            RingChange<D> change, Function<D, String> names, Map<D, DestinationState> states, Set<D> retiring) {
         this.change = change;
-        this.status = status;
         this.names = names;
-        this.destinations = destinations;
-    }
-
-    static RingForecast<RingMember> of(RingChange<RingMember> change, JsonNode status) {
-        Map<List<String>, JsonNode> listed = new HashMap<>();
-        status.path("destinations")
-                .forEach(one -> listed.put(
-                        List.of(
-                                one.path("destination_type").asText(),
-                                one.path("destination").asText()),
-                        one));
-        return new RingForecast<>(
-                change,
-                status,
-                member -> Documents.name(member.destination()),
-                member -> listed.computeIfAbsent(
-                        List.of(Documents.kind(member.destination()), Documents.name(member.destination())),
-                        unused -> Json.node(Json.text(RingDocuments.destination(member)))));
+        this.states = states;
+        this.retiring = retiring;
     }
 
     /**
-     * The forecast as JSON fields, for the preview of a change. To estimate the share of messages that move, it looks
-     * up each hot key's old and new destination. For the other messages it assumes the share of keys that move.
+     * Computes the forecast. To estimate the share of messages that move, it looks up each hot key's old and new destination. For the
+     * other messages it assumes the share of keys that move.
      */
-    public Map<String, @Nullable Object> document() {
-        return document(List.of());
-    }
-
-    /** As {@link #document()}, with further warnings that only the broker's objects reveal. */
-    Map<String, @Nullable Object> document(List<RingWarnings.Warning> further) {
-        List<Map<String, @Nullable Object>> movedKeys = new ArrayList<>();
+    public Forecast of(KeyTraffic keys, RingOrder order, HeldKeys held) {
+        List<Forecast.HotKey> movedKeys = new ArrayList<>();
         double moved = 0;
         double others = 1;
-        boolean isKnown = status.path("distinct_keys").asLong() > 0;
-        for (JsonNode hot : status.path("hot_keys")) {
-            if (hot.path("hash").isNull()) { // The key is hidden from this user, so its move is unknown.
+        boolean isKnown = keys.distinctKeys() > 0;
+        for (KeyTraffic.HotKey hot : keys.hotKeys()) {
+            OptionalLong hash = parse(hot.hash());
+            if (hash.isEmpty()) { // The key is hidden from this user, so its move is unknown.
                 isKnown = false;
                 continue;
             }
-            double share = hot.path("share").asDouble();
-            D from = change.before().destinationOf(hash(hot));
-            D to = change.after().destinationOf(hash(hot));
-            others -= share;
+            D from = change.before().destinationOf(hash.getAsLong());
+            D to = change.after().destinationOf(hash.getAsLong());
+            others -= hot.share();
             if (!Objects.equals(from, to)) {
-                moved += share;
-                Map<String, @Nullable Object> key = new LinkedHashMap<>();
-                key.put("key", hot.path("key").asText());
-                key.put("share", share);
-                key.put("from", from == null ? null : names.apply(from));
-                key.put("to", to == null ? null : names.apply(to));
-                movedKeys.add(key);
+                moved += hot.share();
+                movedKeys.add(new Forecast.HotKey(
+                        hot.key(),
+                        hot.share(),
+                        from == null ? null : names.apply(from),
+                        to == null ? null : names.apply(to)));
             }
         }
         moved += Math.max(0, others) * change.movement().total();
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("moved_message_share", isKnown ? Math.min(1, moved) : null);
-        map.put("moved_hot_keys", movedKeys);
-        List<Map<String, @Nullable Object>> paused = movedPausedKeys();
-        map.put("moved_paused_keys", paused.stream().limit(MAX_PAUSED_KEYS).toList());
-        map.put(
-                "moved_paused_keys_omitted",
-                Math.max(0, paused.size() - MAX_PAUSED_KEYS)
-                        + status.path("paused_keys_omitted").asInt());
-        map.put("moved_long_delays", movedLongDelays());
-        map.put("wait", status.path("ordered").asBoolean() ? longestWait() : null);
-        map.put(
-                "unanswered_nodes",
-                status.path("unanswered_nodes")
-                        .valueStream()
-                        .map(JsonNode::asText)
-                        .toList());
-        List<RingWarnings.Warning> warnings = new RingWarnings<>(change, names)
-                .ofExchange(destinations, retiring, status.path("ordered").asBoolean());
-        map.put("warnings", Stream.concat(warnings.stream(), further.stream()).toList());
-        return map;
+        List<Forecast.PausedKey> paused = movedPausedKeys(change, held.pausedKeys(), names, this::plainName);
+        return new Forecast(
+                isKnown ? Double.valueOf(Math.min(1, moved)) : null,
+                movedKeys,
+                paused.stream().limit(MAX_PAUSED_KEYS).toList(),
+                Math.max(0, paused.size() - MAX_PAUSED_KEYS) + held.pausedKeysOmitted(),
+                movedLongDelays(held.longDelays()),
+                order.ordered() ? longestWait(order.timeoutMillis()) : null,
+                keys.unansweredNodes(),
+                new RingWarnings<>(change, names).ofExchange(states, retiring, order.ordered()));
+    }
+
+    private String plainName(D destination) {
+        DestinationState state = states.get(destination);
+        return state == null ? names.apply(destination) : state.name().destination();
     }
 
     /**
-     * The paused keys that the change moves away from their queues. A key whose hash is unknown is listed as uncertain
-     * if its queue loses any keys.
+     * The paused keys that a change moves away from their queues. A key whose hash is unknown is listed as uncertain if its queue
+     * loses any keys.
+     *
+     * @param plainNames gives the names that {@link HeldKeys.PausedKey#destinations} has
      */
-    List<Map<String, @Nullable Object>> movedPausedKeys() {
-        List<Map<String, @Nullable Object>> moved = new ArrayList<>();
+    static <D> List<Forecast.PausedKey> movedPausedKeys(
+            RingChange<D> change,
+            List<HeldKeys.PausedKey> keys,
+            Function<D, String> names,
+            Function<D, String> plainNames) {
+        List<Forecast.PausedKey> moved = new ArrayList<>();
         // Caches whether a paused key with an unknown hash may move. That depends only on which of the ring's
         // destinations lead to the key's queue, and is expensive to compute: it examines every pair of destinations
         // between which keys move.
-        Map<JsonNode, Boolean> withoutHash = new HashMap<>();
-        for (JsonNode paused : status.path(RingPauses.FIELD)) {
-            boolean isCertain = paused.hasNonNull("hash");
-            D to = isCertain ? change.after().destinationOf(hash(paused)) : null;
-            boolean moves = isCertain
-                    ? mayLeave(OptionalLong.of(hash(paused)), paused.path("destinations"))
-                    : withoutHash.computeIfAbsent(
-                            paused.path("destinations"), routes -> mayLeave(OptionalLong.empty(), routes));
-            if (moves && !paused.path("left_behind").asBoolean()) {
-                Map<String, @Nullable Object> key = new LinkedHashMap<>();
-                key.put("key", paused.path("key").textValue());
-                key.put("hex", paused.path("hex").textValue());
-                key.put("queue", paused.path("queue").asText());
-                key.put("certain", isCertain);
-                key.put("to", to == null ? null : names.apply(to));
-                moved.add(key);
+        Map<List<String>, Boolean> withoutHash = new HashMap<>();
+        for (HeldKeys.PausedKey key : keys) {
+            OptionalLong hash = parse(key.hash());
+            Function<List<String>, Boolean> mayLeave = routes -> {
+                Set<String> routeNames = Set.copyOf(routes);
+                return RingKey.mayLeave(hash, one -> routeNames.contains(plainNames.apply(one)), change);
+            };
+            boolean moves = hash.isPresent()
+                    ? mayLeave.apply(key.destinations())
+                    : withoutHash.computeIfAbsent(key.destinations(), mayLeave);
+            if (moves && !key.leftBehind()) {
+                D to = hash.isPresent() ? change.after().destinationOf(hash.getAsLong()) : null;
+                moved.add(new Forecast.PausedKey(
+                        key.key(), key.hex(), key.queue(), hash.isPresent(), to == null ? null : names.apply(to)));
             }
         }
         return moved;
@@ -177,88 +132,72 @@ public final class RingForecast<D> {
      * The {@link RingDelays} whose keys the change moves, so that they lose their order. One whose hash is unknown is listed
      * as uncertain if its queue loses any keys. A retiring queue's are left out, because its retirement waits for them.
      */
-    private List<Map<String, @Nullable Object>> movedLongDelays() {
+    private List<Forecast.Delay> movedLongDelays(List<HeldKeys.Delay> delays) {
         Map<String, D> losing = new HashMap<>();
-        for (D one : RingWarnings.losing(change)) {
-            JsonNode destination = destinations.apply(one);
-            if (!retiring.contains(one)
-                    && destination.path("destination_type").asText().equals("queue")) {
-                losing.put(destination.path("destination").asText(), one);
-            }
-        }
-        List<Map<String, @Nullable Object>> moved = new ArrayList<>();
-        for (JsonNode delay : status.path(RingDelays.FIELD)) {
-            D queue = losing.get(delay.path("queue").asText());
-            boolean isCertain = delay.hasNonNull("hash");
-            if (queue != null
-                    && (!isCertain || RingKey.mayLeave(OptionalLong.of(hash(delay)), queue::equals, change))) {
-                Map<String, @Nullable Object> map = new LinkedHashMap<>();
-                Stream.of("queue", "scope", "key", "hex")
-                        .forEach(field -> map.put(field, delay.path(field).textValue()));
-                map.put("milliseconds", delay.path("milliseconds").numberValue());
-                map.put("certain", isCertain);
-                moved.add(map);
+        awaited().forEach((queue, state) -> losing.put(state.name().destination(), queue));
+        List<Forecast.Delay> moved = new ArrayList<>();
+        for (HeldKeys.Delay delay : delays) {
+            D queue = losing.get(delay.queue());
+            OptionalLong hash = parse(delay.hash());
+            if (queue != null && (hash.isEmpty() || RingKey.mayLeave(hash, queue::equals, change))) {
+                moved.add(new Forecast.Delay(
+                        delay.queue(),
+                        delay.scope(),
+                        delay.key(),
+                        delay.hex(),
+                        delay.milliseconds(),
+                        hash.isPresent()));
             }
         }
         return moved;
     }
 
-    private boolean mayLeave(OptionalLong hash, JsonNode routes) {
-        Set<JsonNode> routeNames = routes.valueStream().collect(Collectors.toSet());
-        return RingKey.mayLeave(
-                hash,
-                destination ->
-                        routeNames.contains(destinations.apply(destination).path("destination")),
-                change);
+    /** The queues for which an ordered ring would wait. */
+    private Map<D, DestinationState> awaited() {
+        Map<D, DestinationState> awaited = new LinkedHashMap<>();
+        for (D one : RingWarnings.losing(change)) {
+            DestinationState state = states.get(one);
+            if (state != null && !state.name().isExchange() && !retiring.contains(one)) {
+                awaited.put(one, state);
+            }
+        }
+        return awaited;
     }
 
-    /** The documents of the queues for which an ordered ring would wait. */
-    private Stream<JsonNode> awaited() {
-        return RingWarnings.losing(change).stream()
-                .filter(queue -> !retiring.contains(queue))
-                .map(destinations)
-                .filter(queue -> queue.path("destination_type").asText().equals("queue"));
-    }
-
-    /** The queue that loses keys and needs longest to settle its backlog; null if no key moves between queues. */
-    private @Nullable Map<String, @Nullable Object> longestWait() {
-        return awaited()
-                .max(Comparator.<JsonNode>comparingDouble(RingForecast::secondsToSettle)
-                        .thenComparingLong(queue -> queue.path("messages").asLong()))
-                .map(this::waitFor)
-                .orElse(null);
-    }
-
-    private Map<String, @Nullable Object> waitFor(JsonNode queue) {
-        double seconds = secondsToSettle(queue);
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("queue", queue.path("destination").asText());
-        map.put("messages", queue.path("messages").numberValue());
-        map.put("seconds", Double.isFinite(seconds) ? seconds : null);
-        map.put("timeout", status.path("ordered_timeout").asLong());
-        map.put(
-                WITHOUT_CONSUMERS,
-                awaited()
-                        .filter(one -> one.path("consumers").asInt(-1) == 0
-                                && one.path("messages").asLong() > 0)
-                        .map(one -> one.path("destination").asText())
+    /** Null if no key moves between queues. */
+    private @Nullable Wait longestWait(long timeoutMillis) {
+        List<DestinationState> awaited = List.copyOf(awaited().values());
+        if (awaited.isEmpty()) {
+            return null;
+        }
+        DestinationState slowest = awaited.stream()
+                .max(Comparator.<DestinationState>comparingDouble(RingForecast::secondsToSettle)
+                        .thenComparingLong(DestinationState::backlog))
+                .orElseThrow();
+        double seconds = secondsToSettle(slowest);
+        return new Wait(
+                slowest.name().destination(),
+                slowest.messages(),
+                Double.isFinite(seconds) ? seconds : null,
+                timeoutMillis,
+                awaited.stream()
+                        .filter(one -> one.lacksConsumers() && one.backlog() > 0)
+                        .map(one -> one.name().destination())
                         .toList());
-        return map;
     }
 
     /**
      * Estimates how long a queue needs to settle its backlog. The result is infinite for a queue that is down, or that
      * has a backlog and settles nothing.
      */
-    private static double secondsToSettle(JsonNode queue) {
-        double messages = queue.path("messages").asDouble(Double.POSITIVE_INFINITY);
-        return messages == 0 ? 0 : messages / queue.path("settle_rate").asDouble();
+    private static double secondsToSettle(DestinationState queue) {
+        if (queue.messages() == null) {
+            return Double.POSITIVE_INFINITY;
+        }
+        return queue.backlog() == 0 ? 0 : queue.backlog() / queue.settleRate();
     }
 
-    /** A hot key's hash. A broker of an earlier release reports only the key's text, which is then hashed here. */
-    private long hash(JsonNode hot) {
-        return hot.has("hash")
-                ? HexFormat.fromHexDigitsToLong(hot.path("hash").asText())
-                : change.before().algorithm().hash(hot.path("key").asText().getBytes(UTF_8));
+    private static OptionalLong parse(@Nullable String hash) {
+        return hash == null ? OptionalLong.empty() : OptionalLong.of(HexFormat.fromHexDigitsToLong(hash));
     }
 }

@@ -1,11 +1,9 @@
 package io.jumpmq.management.api.rings;
 
+import io.jumpmq.management.api.rings.document.Load;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Whether a ring's messages are spread over its destinations in proportion to their weights. Even if the distinct keys
@@ -70,12 +68,7 @@ public record RingLoad(Verdict verdict, int busiest, double share, double ratio)
     }
 
     /** The field {@code load} of a report. */
-    public Map<String, @Nullable Object> document(IntFunction<String> names) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("verdict", verdict.toString());
-        map.put("busiest", share == 0 ? null : names.apply(busiest));
-        map.put("share", share);
-        map.put("ratio", ratio);
-        return map;
+    public Load document(IntFunction<String> names) {
+        return new Load(verdict.toString(), share == 0 ? null : names.apply(busiest), share, ratio);
     }
 }

@@ -16,10 +16,15 @@ import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.LeaderRequests;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.HeldKeys;
+import io.jumpmq.management.api.rings.document.HeldKeys.Delay;
+import io.jumpmq.management.api.rings.document.HeldKeys.PausedKey;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
+import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.plugin.Destination;
@@ -32,7 +37,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,30 +53,28 @@ import org.jspecify.annotations.Nullable;
  * {@link RingDelays}, which need no consent in the HTTP API.
  */
 public final class RingPauses {
-    static final String FIELD = "paused_keys";
 
     private static final String CONSENT = "ignore_pauses";
     private static final int MAX_LISTED = 1_000;
-
-    /**
-     * In a node's response, the field that names the elastic queues whose paused keys the response covers completely.
-     */
-    private static final String ANSWERED = "answered";
 
     /** A queue that has not answered after this time counts as down. */
     private static final long FAILOVER_MILLIS = 10_000;
 
     /**
-     * What the nodes have reported. Call {@link #hide} before showing a list.
+     * What the nodes have reported. It has keys that the user {@linkplain #mayRead may not read}.
      *
      * @param keys the paused keys, starting with those left behind
      * @param delays the long delays, which a node of an earlier release does not report
      * @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable
      */
-    record Survey(
-            List<Map<String, @Nullable Object>> keys,
-            List<Map<String, @Nullable Object>> delays,
-            List<QueueRecord> failingOver) {}
+    record Survey(List<PausedKey> keys, List<Delay> delays, List<QueueRecord> failingOver) {}
+
+    /**
+     * One node's answer. Nodes of different versions exchange it: add fields, and change none.
+     *
+     * @param answered the elastic queues whose paused keys it covers completely
+     */
+    private record Report(List<PausedKey> pausedKeys, List<Delay> longDelays, List<String> answered) {}
 
     private final Node node;
     private final LeaderRequests leaders;
@@ -127,18 +129,16 @@ public final class RingPauses {
         if (elastic.isEmpty() && (exchange == null || exchange.ordering() == null)) {
             return new Survey(List.of(), List.of(), List.of());
         }
-        List<Map<String, @Nullable Object>> longDelays = new ArrayList<>();
-        List<Map<String, @Nullable Object>> keys = new ArrayList<>();
-        Set<Object> answered = new HashSet<>();
+        List<Delay> longDelays = new ArrayList<>();
+        List<PausedKey> keys = new ArrayList<>();
+        Set<String> answered = new HashSet<>();
         for (ScatterGather.Part part : parts.apply(call.withoutQuery().withoutBody())) {
-            Map<String, @Nullable Object> document = Listing.map(part.document());
-            keys.addAll(Listing.maps(document.get(FIELD)));
-            longDelays.addAll(Listing.maps(document.get(RingDelays.FIELD)));
-            if (document.get(ANSWERED) instanceof List<?> queues) {
-                answered.addAll(queues);
-            }
+            Report report = Json.recordOf(Listing.map(part.document()), Report.class);
+            keys.addAll(report.pausedKeys);
+            longDelays.addAll(report.longDelays);
+            answered.addAll(report.answered);
         }
-        keys.sort(Comparator.comparing(key -> !Boolean.TRUE.equals(key.get("left_behind"))));
+        keys.sort(Comparator.comparing(key -> !key.leftBehind()));
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
                 keys,
@@ -150,31 +150,22 @@ public final class RingPauses {
     }
 
     /** The fields of a ring's document that list its paused keys and its long delays. */
-    Map<String, @Nullable Object> document(Call call) {
+    HeldKeys document(Call call) {
         Survey survey = survey(call);
-        List<Map<String, @Nullable Object>> all = survey.keys;
-        List<Map<String, @Nullable Object>> listed =
-                all.stream().limit(MAX_LISTED).toList();
-        hide(call, listed);
-        hide(call, survey.delays);
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put(FIELD, listed);
-        map.put(FIELD + "_omitted", all.size() - listed.size());
-        map.put(RingDelays.FIELD, survey.delays);
-        return map;
+        return new HeldKeys(
+                survey.keys.stream()
+                        .limit(MAX_LISTED)
+                        .map(key -> mayRead(call, key.queue()) ? key : key.hidden())
+                        .toList(),
+                Math.max(0, survey.keys.size() - MAX_LISTED),
+                survey.delays.stream()
+                        .map(delay -> mayRead(call, delay.queue()) ? delay : delay.hidden())
+                        .toList());
     }
 
-    /**
-     * Hides the keys of queues that the user may not read. It hides their hashes too, since a hash can confirm a guess.
-     */
-    static void hide(Call call, List<Map<String, @Nullable Object>> keys) {
-        for (Map<String, @Nullable Object> key : keys) {
-            if (!call.authorization(call.visibleVhost()).allows(Operation.READ, String.valueOf(key.get("queue")))) {
-                key.put("key", KeyFields.HIDDEN);
-                key.replace("hex", null);
-                key.replace("hash", null);
-            }
-        }
+    /** Whether the user may read a queue's or an exchange's messages, of which their keys are a part. */
+    static boolean mayRead(Call call, String name) {
+        return call.authorization(call.visibleVhost()).allows(Operation.READ, name);
     }
 
     /** Refuses a command with 409 if it would take a paused key from its queue, unless the request accepts that. */
@@ -191,18 +182,18 @@ public final class RingPauses {
         if (change == null) {
             return;
         }
-        List<Map<String, @Nullable Object>> paused = complete(call, survey, change).keys;
-        List<Map<String, @Nullable Object>> moved = RingForecast.of(change, Json.node(Json.text(Map.of(FIELD, paused))))
-                .movedPausedKeys();
+        Function<RingMember, String> names = member -> Documents.name(member.destination());
+        List<Forecast.PausedKey> moved =
+                RingForecast.movedPausedKeys(change, complete(call, survey, change).keys, names, names);
         if (!moved.isEmpty()) {
-            Map<String, @Nullable Object> first = moved.get(0);
-            hide(call, List.of(first));
+            Forecast.PausedKey first = mayRead(call, moved.get(0).queue())
+                    ? moved.get(0)
+                    : moved.get(0).hidden();
             throw new HttpError(
                     409,
-                    FIELD,
-                    "this change may move the paused key '"
-                            + (first.get("key") == null ? first.get("hex") : first.get("key"))
-                            + "' of queue '" + first.get("queue") + "'"
+                    "paused_keys",
+                    "this change may move the paused key '" + (first.key() == null ? first.hex() : first.key())
+                            + "' of queue '" + first.queue() + "'"
                             + (moved.size() > 1 ? " and " + (moved.size() - 1) + " more" : "")
                             + ", and a pause does not follow its key: resume or skip the keys first, or add ?"
                             + CONSENT + "=true to the request");
@@ -243,8 +234,8 @@ public final class RingPauses {
     private Answer ownKeys(Call call) {
         VirtualHost vhost = call.visibleVhost();
         ExchangeRecord exchange = vhost.exchange(exchangeOf(call));
-        List<Map<String, @Nullable Object>> all = new ArrayList<>();
-        List<Map<String, @Nullable Object>> longDelays = new ArrayList<>();
+        List<PausedKey> all = new ArrayList<>();
+        List<Delay> longDelays = new ArrayList<>();
         List<String> answered = new ArrayList<>();
         if (exchange != null && exchange.router() instanceof ConsistentHashRouter ring) {
             for (QueueRecord queue : vhost.queues()) {
@@ -255,11 +246,11 @@ public final class RingPauses {
             }
             longDelays.addAll(delays.own(exchange, ring));
         }
-        return Answer.of(Map.of(FIELD, all, RingDelays.FIELD, longDelays, ANSWERED, answered));
+        return Answer.of(JsonRecords.write(new Report(all, longDelays, answered)));
     }
 
     /** Adds a queue's paused keys, and returns whether the queue has answered. */
-    private boolean addKeys(List<Map<String, @Nullable Object>> all, ConsistentHashRouter ring, QueueRecord queue) {
+    private boolean addKeys(List<PausedKey> all, ConsistentHashRouter ring, QueueRecord queue) {
         List<byte[]> keys;
         try {
             keys = leaders.ask(queue, (leader, loop, reply) -> leader.keys().paused(loop, reply));
@@ -277,29 +268,22 @@ public final class RingPauses {
             RingKey routed = RingKey.of(ring, queue, entrances, key);
             Routing routing = routings.computeIfAbsent(routed.hash(), unused -> routing(routed, now, earlier));
             if (routing.isRouted || routing.isLeftBehind) {
-                Map<String, @Nullable Object> map = new LinkedHashMap<>();
-                map.put("key", KeyFields.text(key));
-                map.put("hex", HexFormat.of().formatHex(key));
-                map.put(
-                        "hash",
-                        routed.hash().isEmpty()
-                                ? null
-                                : HexFormat.of().toHexDigits(routed.hash().getAsLong()));
-                map.put("queue", queue.name());
-                map.put("left_behind", routing.isLeftBehind);
-                map.put("destinations", routing.destinations);
-                all.add(map);
+                String hash = routed.hash().isEmpty()
+                        ? null
+                        : HexFormat.of().toHexDigits(routed.hash().getAsLong());
+                all.add(new PausedKey(
+                        KeyFields.text(key),
+                        HexFormat.of().formatHex(key),
+                        hash,
+                        queue.name(),
+                        routing.isLeftBehind,
+                        routing.destinations));
             }
         }
         return true;
     }
 
-    /**
-     * How the ring routes a paused key.
-     *
-     * @param destinations where the ring sends the key now; if its hash is unknown, the destinations that lead to its
-     *     queue
-     */
+    /** How the ring routes a paused key; see {@link PausedKey}. */
     private record Routing(boolean isRouted, boolean isLeftBehind, List<String> destinations) {}
 
     private static Routing routing(RingKey key, RingState<RingMember> now, List<RingState<RingMember>> earlier) {

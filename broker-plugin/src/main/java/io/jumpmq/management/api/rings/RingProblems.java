@@ -7,7 +7,11 @@ import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.common.ScatterGather.Part;
+import io.jumpmq.management.api.rings.document.AbandonedQueue;
+import io.jumpmq.management.api.rings.document.RingCondition;
+import io.jumpmq.management.api.rings.document.WorstProblem;
 import io.jumpmq.management.api.status.Problem;
+import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import io.jumpmq.management.api.status.UnservedProblem;
 import io.jumpmq.management.api.status.UnservedQueues;
@@ -89,7 +93,7 @@ final class RingProblems {
         if (part.document() == null) {
             silent.add(sender(part));
         } else if (Listing.number(document, "omitted") > 0
-                && reported.stream().allMatch(row -> WorstProblem.of(row).has(Severity.CRITICAL))) {
+                && reported.stream().allMatch(row -> summary(row).has(Severity.CRITICAL))) {
             truncated.add(sender(part));
         }
         if (!document.containsKey(RingProblemsPart.RINGS)) {
@@ -108,8 +112,15 @@ final class RingProblems {
         return part.from().member().id();
     }
 
-    UnservedQueues unserved() {
-        return unserved;
+    List<AbandonedQueue> abandoned(ExchangeRecord ring) {
+        return unserved.abandoned(ring).stream()
+                .map(queue -> new AbandonedQueue(
+                        queue.name(),
+                        queue.messages(),
+                        queue.millis(),
+                        queue.isExpiryDeferred(),
+                        UnservedQueues.retirement(queue).toString()))
+                .toList();
     }
 
     boolean hasSilentNode() {
@@ -160,14 +171,25 @@ final class RingProblems {
     private @Nullable WorstProblem worst(
             boolean hasDeadEnd, Stream<QueueRecord> receiving, Stream<Map<String, @Nullable Object>> found) {
         return hasDeadEnd
-                ? WorstProblem.UNROUTABLE
+                ? critical(RingDeadEnds.KIND, null)
                 : receiving
                         .filter(health::isDown)
                         .map(QueueRecord::name)
                         .min(Comparator.naturalOrder())
-                        .map(WorstProblem::down)
-                        .or(() -> found.min(Problem.ORDER).map(WorstProblem::of))
+                        .map(queue -> critical(ProblemKind.QUEUES_DOWN.text(), queue))
+                        .or(() -> found.min(Problem.ORDER).map(RingProblems::summary))
                         .orElse(null);
+    }
+
+    private static WorstProblem critical(String kind, @Nullable String queue) {
+        return new WorstProblem(kind, Severity.CRITICAL.text(), queue);
+    }
+
+    private static WorstProblem summary(Map<String, @Nullable Object> row) {
+        return new WorstProblem(
+                String.valueOf(row.get("kind")),
+                String.valueOf(row.get("severity")),
+                "queue".equals(row.get("type")) ? String.valueOf(row.get("name")) : null);
     }
 
     private List<String> gaps(Collection<QueueRecord> own, List<String> notCounting) {

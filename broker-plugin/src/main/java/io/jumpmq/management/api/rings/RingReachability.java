@@ -43,18 +43,6 @@ public final class RingReachability {
         this.health = new ReplicaHealth(node);
     }
 
-    /** A destination's name, type, node (null for an exchange) and state. */
-    Map<String, @Nullable Object> document(RingMember member) {
-        Map<String, @Nullable Object> map = RingDocuments.destination(member);
-        map.put(
-                "node",
-                member.destination() instanceof QueueRecord queue
-                        ? health.name(queue.leaderNode().node())
-                        : null);
-        map.put("state", state(member.destination()));
-        return map;
-    }
-
     /** The node that leads a queue; null for an exchange. */
     @Nullable String node(Destination destination) {
         return destination instanceof QueueRecord queue

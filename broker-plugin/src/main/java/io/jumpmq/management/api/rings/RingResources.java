@@ -19,8 +19,12 @@ import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.queues.QueueDocuments;
+import io.jumpmq.management.api.rings.document.ChangeDocument;
 import io.jumpmq.management.api.rings.document.HistoryEntry;
 import io.jumpmq.management.api.rings.document.KeyLocation;
+import io.jumpmq.management.api.rings.document.RingDocument;
+import io.jumpmq.management.api.rings.document.RingSummary;
+import io.jumpmq.management.api.rings.document.StatusDocument;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Fields;
@@ -36,9 +40,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -50,7 +54,8 @@ import org.slf4j.LoggerFactory;
 /** {@code /rings}: shows and changes the rings of consistent-hash exchanges. RabbitMQ has no such routes. */
 public final class RingResources {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.ring");
-    private static final String ABANDONED = "abandoned";
+    /** The fields of the list for which all nodes must be asked. */
+    private static final List<String> GATHERED = List.of("abandoned", "messages", "worst_problem", "incomplete");
 
     /** Serialises weight changes, so that each response describes the change that its own request made. */
     private final ReentrantLock changing = new ReentrantLock();
@@ -84,7 +89,7 @@ public final class RingResources {
         String ring = "/rings/{vhost}/{exchange}";
         routes.get("/rings", call -> list(call, call.visibleVhosts()))
                 .get("/rings/{vhost}", call -> list(call, List.of(call.visibleVhost())))
-                .get(ring, call -> Listing.of(call, whole(call)))
+                .get(ring, call -> Listing.of(call, JsonRecords.write(whole(call))))
                 .putLarge(ring, RingResources::requireChangeable, this::restore)
                 .get(ring + "/nodes", call -> {
                     router(call);
@@ -104,7 +109,9 @@ public final class RingResources {
                 .get(
                         ring + "/uniformity",
                         call -> Listing.of(
-                                call, status.document(call, router(call).state())))
+                                call,
+                                JsonRecords.write(
+                                        status.document(call, router(call).state()))))
                 .get(ring + "/history", call -> Answer.of(JsonRecords.write(history(call))))
                 .get(ring + "/history/{epoch}/revert", this::previewRevert)
                 .post(ring + "/history/{epoch}/revert", RingResources::requireChangeable, call -> {
@@ -162,30 +169,26 @@ public final class RingResources {
                 Comparator.comparing(ExchangeRecord::vhost).thenComparing(ExchangeRecord::name);
         RingQueues queues = new RingQueues(node);
         RingReachability reachability = new RingReachability(node, queues);
-        RingProblems problems = problems(call, queues, all);
+        Optional<RingProblems> problems = Optional.ofNullable(problems(call, queues, all));
         return Listing.of(call, all, order, ExchangeRecord::name, exchange -> {
             RingState<RingMember> state = ((ConsistentHashRouter) exchange.router()).state();
-            Map<String, @Nullable Object> map = new LinkedHashMap<>();
-            map.put("vhost", exchange.vhost());
-            map.put("exchange", exchange.name());
-            map.put("algorithm", state.algorithm().toString());
-            map.put("seed", state.seed());
-            map.putAll(JsonRecords.write(RingDocuments.head(state)));
-            map.put("destinations", state.weights().size());
-            map.put("ordered", exchange.ordering() != null);
-            map.put("down_share", reachability.downShare(state));
-            if (problems != null) {
-                map.put(ABANDONED, problems.unserved().abandoned(exchange));
-                map.putAll(problems.condition(exchange).fields());
-            }
-            return map;
+            return JsonRecords.write(new RingSummary(
+                    exchange.vhost(),
+                    exchange.name(),
+                    state.algorithm().toString(),
+                    state.seed(),
+                    RingDocuments.head(state),
+                    state.weights().size(),
+                    exchange.ordering() != null,
+                    reachability.downShare(state),
+                    problems.map(found -> found.abandoned(exchange)),
+                    problems.map(found -> found.condition(exchange))));
         });
     }
 
     /** Null if the list needs nothing from other nodes. Routers are asked only about rings that could have dead ends. */
     private @Nullable RingProblems problems(Call call, RingQueues queues, List<ExchangeRecord> rings) {
-        if (rings.isEmpty()
-                || !(Listing.needsAny(call, RingCondition.FIELDS) || Listing.needsAny(call, List.of(ABANDONED)))) {
+        if (rings.isEmpty() || !Listing.needsAny(call, GATHERED)) {
             return null;
         }
         boolean hasExchanges =
@@ -193,20 +196,20 @@ public final class RingResources {
         return new RingProblems(node, hasExchanges ? gathering.withRouters() : gathering, call, queues, rings);
     }
 
-    private Map<String, @Nullable Object> whole(Call call) {
+    private RingDocument whole(Call call) {
         ConsistentHashRouter router = router(call);
         RingState<RingMember> state = router.state();
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("vhost", call.at("vhost"));
-        map.put("exchange", call.at("exchange"));
-        map.put("algorithm", state.algorithm().toString());
-        map.put("seed", state.seed());
-        map.put("hash_on", router.hashedOn());
-        map.putAll(JsonRecords.write(RingDocuments.head(state)));
-        map.putAll(status.document(call, state));
+        StatusDocument document = status.document(call, state);
         RingMemory.reserveRuns(call, state);
-        map.put("buckets", RingDocuments.runs(state));
-        return map;
+        return new RingDocument(
+                call.at("vhost"),
+                call.at("exchange"),
+                state.algorithm().toString(),
+                state.seed(),
+                router.hashedOn(),
+                RingDocuments.head(state),
+                document,
+                RingDocuments.runs(state));
     }
 
     private Answer locate(Call call) {
@@ -280,10 +283,10 @@ public final class RingResources {
         RingMemory.reservePlan(call, now, weights);
         RingChange<RingMember> change =
                 Rings.plan(vhost, call.at("exchange"), weights).change();
-        return Answer.of(
-                fields.truth(MinimalChange.FIELD, false)
-                        ? MinimalPreview.of(call, change, scaled -> preview(call, scaled))
-                        : preview(call, change));
+        Record preview = fields.truth(MinimalChange.FIELD, false)
+                ? MinimalPreview.of(call, change, scaled -> preview(call, scaled))
+                : preview(call, change);
+        return Answer.of(JsonRecords.write(preview));
     }
 
     private Answer previewRevert(Call call) {
@@ -293,10 +296,10 @@ public final class RingResources {
         RingMemory.reserveRuns(call, earlier);
         RingMemory.reserveBuckets(call, earlier.bucketCount());
         RingState<RingMember> restored = Rings.restored(vhost, call.at("exchange"), Rings.array(earlier));
-        return Answer.of(preview(call, new RingChange<>(router.state(), restored)));
+        return Answer.of(JsonRecords.write(preview(call, new RingChange<>(router.state(), restored))));
     }
 
-    private Map<String, @Nullable Object> preview(Call call, RingChange<RingMember> change) {
+    private ChangeDocument preview(Call call, RingChange<RingMember> change) {
         RingMemory.reserveFlows(call, change);
         return status.change(call, change, pauses.before(call, change));
     }
@@ -438,9 +441,8 @@ public final class RingResources {
         if (call.awaitsAll()) {
             call.awaitAll();
         }
-        Map<String, @Nullable Object> document = status.change(call, change, pauses.survey(call));
-        document.putAll(JsonRecords.write(RingAgreement.of(views.apply(call.withoutBody()))));
-        return Answer.of(document);
+        return Answer.of(JsonRecords.write(new ChangeDocument.Applied(
+                status.change(call, change, pauses.survey(call)), RingAgreement.of(views.apply(call.withoutBody())))));
     }
 
     /**

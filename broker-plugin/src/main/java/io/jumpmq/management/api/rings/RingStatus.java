@@ -1,54 +1,47 @@
 package io.jumpmq.management.api.rings;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.broker.exchange.HotKeys;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
-import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.queues.QueueDocuments;
 import io.jumpmq.management.api.queues.ReplicaDocuments;
-import io.jumpmq.management.api.rings.document.RingWorkers;
+import io.jumpmq.management.api.rings.document.ChangeDocument;
+import io.jumpmq.management.api.rings.document.DestinationState;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.HeldKeys;
+import io.jumpmq.management.api.rings.document.KeyTraffic;
+import io.jumpmq.management.api.rings.document.RingOrder;
+import io.jumpmq.management.api.rings.document.StatusDocument;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.UnservedQueues;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
-import io.jumpmq.management.http.Json;
-import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
-import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
-import io.jumpmq.security.Permission.Operation;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A ring's status in the whole cluster: the state and backlog of its destinations, and how its traffic spreads. */
 final class RingStatus {
-    private static final double ALPHA = 0.001;
-    private static final double HOT = 0.01;
-    private static final int MAX_PROBLEMS = 200;
 
-    /** The fields that are copied from a queue's document to its entry in the ring's status. */
-    private static final List<String> BACKLOG =
-            List.of("messages", "messages_ready", "messages_unacknowledged", "consumers");
+    private static final int MAX_PROBLEMS = 200;
 
     private final Node node;
     private final QueueDocuments queues;
@@ -88,163 +81,123 @@ final class RingStatus {
     }
 
     /** The ring's status document. Its destinations are in the order of {@link RingState#weights}. */
-    Map<String, @Nullable Object> document(Call call, RingState<RingMember> state) {
+    StatusDocument document(Call call, RingState<RingMember> state) {
+        Call plain = call.withoutQuery().withoutBody();
         RingQueues ringQueues = new RingQueues(node);
         WorkerSurvey workers = new WorkerSurvey(call, state, ringQueues);
         List<ScatterGather.Part> parts = counts.apply(workers.question());
         RingDeadEnds deadEnds = new RingDeadEnds(parts, state);
-        Map<String, @Nullable Object> map =
-                visible(call, withKeys(call, state, new RingTraffic(parts, state), deadEnds), "hot_keys");
-        map.putAll(pauses.document(call));
+        RingObservations observed = new RingObservations(state, new RingTraffic(parts, state), deadEnds);
+        Map<RingMember, DestinationState> states = states(plain, state.weights().keySet());
+        RingOrder ordering = order.document(plain);
+        HeldKeys held = pauses.document(call);
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
         RingProblems problems = new RingProblems(node, gathering, call, ringQueues, List.of(exchange));
-        map.put("abandoned", problems.unserved().abandoned(exchange));
-        map.put("indirect_queues", ringQueues.indirectNames(exchange));
-        map.putAll(problems.condition(exchange, deadEnds.hasAny(), deadEnds.uncounted())
-                .fields());
-        addRows(map, call, problems, exchange);
-        Iterator<Map<String, @Nullable Object>> destinations =
-                Listing.maps(map.get("destinations")).iterator();
-        for (RingMember member : state.weights().keySet()) {
-            WorstProblem worst = problems.worstOf(exchange, member.destination(), deadEnds.isDeadEnd(member));
-            destinations.next().put(WorstProblem.FIELD, worst == null ? null : JsonRecords.write(worst));
-        }
-        map.put("pins", RingDocuments.pins(call.visibleVhost(), exchange.name()));
-        workers.in(parts, exchange).ifPresent(found -> map.put(RingWorkers.FIELD, JsonRecords.write(found)));
-        map.put(StartupQueues.FIELD, StartupQueues.in(parts));
-        map.put(
-                "warnings",
-                Stream.of(
-                                deadEnds.warnings(showsKeys(call)),
-                                UndoneWeight.on(call.visibleVhost(), exchange).stream()
-                                        .map(UndoneWeight::warning),
-                                FlappingWeight.on(exchange, System.currentTimeMillis()).stream()
-                                        .map(FlappingWeight::warning),
-                                NestedRing.starvedBy(exchange).map(NestedRing::warning))
-                        .flatMap(Function.identity())
-                        .toList());
-        return Documents.ignored(map, IgnoredSettings.of(exchange));
+        List<Map<String, @Nullable Object>> rows = problems.rows(exchange);
+        List<Map<String, @Nullable Object>> listed = rows.subList(0, Math.min(rows.size(), MAX_PROBLEMS));
+        List<StatusDocument.Destination> destinations = new ArrayList<>();
+        states.forEach((member, one) -> destinations.add(observed.destination(
+                member, one, problems.worstOf(exchange, member.destination(), deadEnds.isDeadEnd(member)))));
+        int downBuckets = destinations.stream()
+                .filter(one -> RingReachability.DOWN.equals(one.state().state()))
+                .mapToInt(StatusDocument.Destination::weight)
+                .sum();
+        return new StatusDocument(
+                state.epoch(),
+                state.bucketCount(),
+                Optional.of(RingDocuments.share(downBuckets, state)),
+                observed.routed(),
+                observed.unroutable(),
+                deadEnds.uncounted(),
+                observed.sampledKeys(),
+                observed.uniformity(),
+                observed.load(),
+                destinations,
+                visible(call, observed.keys()),
+                ordering,
+                held,
+                problems.abandoned(exchange),
+                Optional.of(ringQueues.indirectNames(exchange)),
+                Optional.of(problems.condition(exchange, deadEnds.hasAny(), deadEnds.uncounted())),
+                rowsForUser.complete(call.withoutBody(), listed, problems.hasSilentNode()),
+                rows.size() - listed.size(),
+                Optional.of(RingDocuments.pins(call.visibleVhost(), exchange.name())),
+                workers.in(parts, exchange),
+                StartupQueues.in(parts),
+                warnings(call, exchange, deadEnds),
+                ignoredSettings(exchange));
     }
 
-    private void addRows(Map<String, @Nullable Object> map, Call call, RingProblems problems, ExchangeRecord ring) {
-        List<Map<String, @Nullable Object>> all = problems.rows(ring);
-        List<Map<String, @Nullable Object>> listed = all.subList(0, Math.min(all.size(), MAX_PROBLEMS));
-        map.put("problems", rowsForUser.complete(call.withoutBody(), listed, problems.hasSilentNode()));
-        map.put("problems_omitted", all.size() - listed.size());
+    private static List<Warning> warnings(Call call, ExchangeRecord ring, RingDeadEnds deadEnds) {
+        return Stream.of(
+                        deadEnds.warnings(showsKeys(call)),
+                        UndoneWeight.on(call.visibleVhost(), ring).stream().map(UndoneWeight::warning),
+                        FlappingWeight.on(ring, System.currentTimeMillis()).stream()
+                                .map(FlappingWeight::warning),
+                        NestedRing.starvedBy(ring).map(NestedRing::warning))
+                .flatMap(Function.identity())
+                .toList();
     }
 
-    /**
-     * Hides hot keys from a user without read permission, since keys are part of messages. It hides their hashes too,
-     * since a hash can confirm a guess.
-     */
-    private static Map<String, @Nullable Object> visible(
-            Call call, Map<String, @Nullable Object> document, String keys) {
-        if (!showsKeys(call)) {
-            for (Map<String, @Nullable Object> hot : Listing.maps(document.get(keys))) {
-                hot.put("key", KeyFields.HIDDEN);
-                hot.replace("hash", null);
-            }
-        }
-        return document;
-    }
-
-    private static boolean showsKeys(Call call) {
-        return call.authorization(call.visibleVhost()).allows(Operation.READ, call.at("exchange"));
-    }
-
-    private Map<String, @Nullable Object> withKeys(
-            Call call, RingState<RingMember> state, RingTraffic traffic, RingDeadEnds deadEnds) {
-        Call plain = call.withoutQuery().withoutBody();
-        List<RingMember> members = List.copyOf(state.weights().keySet());
-        int[] weights =
-                state.weights().values().stream().mapToInt(Integer::intValue).toArray();
-        long[] sampled = sampled(state, members, traffic.keys().hashes());
-        long sampledInAll = Arrays.stream(sampled).sum();
-        long routedInAll = members.stream().mapToLong(traffic::routed).sum();
-        List<Map<String, @Nullable Object>> destinations = destinations(plain, members);
-        int downBuckets = 0;
-        for (int i = 0; i < members.size(); i++) {
-            Map<String, @Nullable Object> destination = destinations.get(i);
-            long routed = traffic.routed(members.get(i));
-            destination.put("weight", weights[i]);
-            destination.put("share", RingDocuments.share(weights[i], state));
-            destination.put("routed", routed);
-            destination.put("routed_share", routedInAll == 0 ? null : (double) routed / routedInAll);
-            destination.put("unroutable", deadEnds.unroutable(members.get(i)));
-            destination.put("dead_end", deadEnds.isDeadEnd(members.get(i)));
-            destination.put("sampled_keys", sampled[i]);
-            destination.put("sampled_share", sampledInAll == 0 ? null : (double) sampled[i] / sampledInAll);
-            downBuckets += isDown(destination) ? weights[i] : 0;
-        }
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("epoch", state.epoch());
-        map.put("bucket_count", state.bucketCount());
-        map.put("down_share", RingDocuments.share(downBuckets, state));
-        map.put("routed", routedInAll);
-        map.put(
-                "unroutable",
-                traffic.unroutable()
-                        + members.stream().mapToLong(deadEnds::unroutable).sum());
-        map.put("uncounted_nodes", deadEnds.uncounted());
-        map.put("sampled_keys", sampledInAll);
-        test(map, sampled, weights);
-        map.put(
-                "load",
-                load(traffic, state, members, weights)
-                        .document(i -> Documents.name(members.get(i).destination())));
-        map.put("destinations", destinations);
-        map.putAll(keys(traffic, state));
-        map.putAll(JsonRecords.write(order.document(plain)));
-        return map;
-    }
-
-    private static RingLoad load(
-            RingTraffic traffic, RingState<RingMember> state, List<RingMember> members, int[] weights) {
-        RingLoad load = RingLoad.of(members.stream().mapToLong(traffic::routed).toArray(), weights);
-        for (HotKeys.HotKey hot : traffic.hotKeys(HOT)) {
-            RingMember member = state.destinationOf(hot.hash());
-            if (member != null) {
-                int index = members.indexOf(member);
-                load = load.withHotKey(index, hot.share(), RingDocuments.share(weights[index], state));
-            }
-        }
-        return load;
+    private static Optional<List<StatusDocument.Ignored>> ignoredSettings(ExchangeRecord ring) {
+        List<StatusDocument.Ignored> all = IgnoredSettings.of(ring).stream()
+                .map(one -> new StatusDocument.Ignored(one.key(), one.policy(), one.reason()))
+                .toList();
+        return all.isEmpty() ? Optional.empty() : Optional.of(all);
     }
 
     /** Describes a change, with its effect on the ring's traffic and backlogs. */
-    Map<String, @Nullable Object> change(Call call, RingChange<RingMember> change, RingPauses.Survey survey) {
+    ChangeDocument change(Call call, RingChange<RingMember> change, RingPauses.Survey survey) {
         Call plain = call.withoutQuery().withoutBody();
-        RingState<RingMember> before = change.before();
-        Map<String, @Nullable Object> status = keys(new RingTraffic(counts.apply(plain), before), before);
-        status.put(
-                "destinations", destinations(plain, List.copyOf(change.weights().keySet())));
-        status.putAll(JsonRecords.write(order.document(plain)));
-        status.put(RingPauses.FIELD, survey.keys());
-        status.put(RingDelays.FIELD, survey.delays());
-        Map<String, @Nullable Object> map = RingDocuments.change(change, new RingReachability(node));
+        KeyTraffic keys = new RingTraffic(counts.apply(plain), change.before()).document(change.before());
+        Forecast forecast = new RingForecast<>(
+                        change,
+                        member -> Documents.name(member.destination()),
+                        states(plain, change.weights().keySet()),
+                        Set.of())
+                .of(keys, order.document(plain), new HeldKeys(survey.keys(), 0, survey.delays()));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
-        List<RingWarnings.Warning> nested =
-                NestedRing.joining(exchange, change).map(NestedRing::warning).toList();
-        map.putAll(RingForecast.of(change, Json.node(Json.text(status))).document(nested));
-        map.put("pins", RingDocuments.pins(call.visibleVhost(), call.at("exchange")));
-        RingPauses.hide(call, Listing.maps(map.get("moved_paused_keys")));
-        RingPauses.hide(call, Listing.maps(map.get("moved_long_delays")));
-        return visible(call, map, "moved_hot_keys");
+        return RingDocuments.change(
+                change,
+                new RingReachability(node),
+                visible(call, forecast, NestedRing.joining(exchange, change).map(NestedRing::warning)),
+                RingDocuments.pins(call.visibleVhost(), exchange.name()));
     }
 
-    private static Map<String, @Nullable Object> keys(RingTraffic traffic, RingState<RingMember> state) {
-        Map<String, @Nullable Object> map = new LinkedHashMap<>();
-        map.put("unanswered_nodes", traffic.unanswered());
-        map.put("distinct_keys", traffic.keys().distinct());
-        map.put("hot_keys", hotKeys(traffic, state));
-        return map;
+    private static KeyTraffic visible(Call call, KeyTraffic keys) {
+        return showsKeys(call)
+                ? keys
+                : new KeyTraffic(
+                        keys.unansweredNodes(),
+                        keys.distinctKeys(),
+                        keys.hotKeys().stream().map(KeyTraffic.HotKey::hidden).toList());
     }
 
-    /**
-     * The destinations, each with its node, state and backlog. The backlog is null for an exchange, and for a queue
-     * that is down.
-     */
-    private List<Map<String, @Nullable Object>> destinations(Call call, List<RingMember> members) {
+    /** Hides the keys that the user may not read, and adds the warnings that only the broker's objects reveal. */
+    private static Forecast visible(Call call, Forecast forecast, Stream<Warning> further) {
+        return new Forecast(
+                forecast.movedMessageShare(),
+                forecast.movedHotKeys().stream()
+                        .map(key -> showsKeys(call) ? key : key.hidden())
+                        .toList(),
+                forecast.movedPausedKeys().stream()
+                        .map(key -> RingPauses.mayRead(call, key.queue()) ? key : key.hidden())
+                        .toList(),
+                forecast.movedPausedKeysOmitted(),
+                forecast.movedLongDelays().stream()
+                        .map(delay -> RingPauses.mayRead(call, delay.queue()) ? delay : delay.hidden())
+                        .toList(),
+                forecast.longestWait(),
+                forecast.unansweredNodes(),
+                Stream.concat(forecast.warnings().stream(), further).toList());
+    }
+
+    private static boolean showsKeys(Call call) {
+        return RingPauses.mayRead(call, call.at("exchange"));
+    }
+
+    /** The states of these destinations, in their order. */
+    private Map<RingMember, DestinationState> states(Call call, Set<RingMember> members) {
         List<QueueRecord> records = members.stream()
                 .map(RingMember::destination)
                 .filter(QueueRecord.class::isInstance)
@@ -256,85 +209,44 @@ final class RingStatus {
             documents.put(records.get(i), answers.get(i));
         }
         RingReachability reachability = new RingReachability(node);
-        List<Map<String, @Nullable Object>> all = new ArrayList<>();
-        for (RingMember member : members) {
-            Map<String, @Nullable Object> destination = reachability.document(member);
-            Map<String, @Nullable Object> queue = documents.getOrDefault(member.destination(), Map.of());
-            destination.put("state", queue.getOrDefault("state", destination.get("state")));
-            BACKLOG.forEach(field -> destination.put(field, isDown(destination) ? null : queue.get(field)));
-            destination.put(
-                    "pinned",
-                    call.visibleVhost()
-                                    .operatorWeights()
-                                    .pin(
-                                            call.at("exchange"),
-                                            DestinationKind.of(member.destination()),
-                                            member.destination().name())
-                            != null);
-            destination.put("settle_rate", settleRate(queue));
-            destination.put(ReplicaDocuments.REPLICATION, queue.get(ReplicaDocuments.REPLICATION));
-            all.add(destination);
-        }
-        return all;
+        Map<RingMember, DestinationState> states = new LinkedHashMap<>();
+        members.forEach(member -> states.put(
+                member, state(call, member, documents.getOrDefault(member.destination(), Map.of()), reachability)));
+        return states;
     }
 
-    /** Messages per second that consumers acknowledge, or take without acknowledgement. */
+    /** @param queue the queue's own document; empty for an exchange */
+    private static DestinationState state(
+            Call call, RingMember member, Map<String, @Nullable Object> queue, RingReachability reachability) {
+        Destination destination = member.destination();
+        String state = queue.get("state") instanceof String own ? own : reachability.state(destination);
+        Map<String, @Nullable Object> counts = state.equals(RingReachability.DOWN) ? Map.of() : queue;
+        Object replication = queue.get(ReplicaDocuments.REPLICATION);
+        return new DestinationState(
+                RingDocuments.name(member),
+                reachability.node(destination),
+                state,
+                count(counts, "messages"),
+                count(counts, "messages_ready"),
+                count(counts, "messages_unacknowledged"),
+                count(counts, "consumers"),
+                call.visibleVhost()
+                                .operatorWeights()
+                                .pin(call.at("exchange"), DestinationKind.of(destination), destination.name())
+                        != null,
+                settleRate(queue),
+                replication == null ? null : Listing.map(replication));
+    }
+
+    private static @Nullable Long count(Map<String, @Nullable Object> queue, String field) {
+        return queue.get(field) instanceof Number count ? count.longValue() : null;
+    }
+
     private static double settleRate(Map<String, @Nullable Object> queue) {
         Map<String, @Nullable Object> statistics = Listing.map(queue.get("message_stats"));
         return Stream.of("ack_details", "deliver_no_ack_details", "get_no_ack_details")
                 .mapToDouble(field ->
                         Listing.map(statistics.get(field)).get("rate") instanceof Number rate ? rate.doubleValue() : 0)
                 .sum();
-    }
-
-    private static boolean isDown(Map<String, @Nullable Object> destination) {
-        return RingReachability.DOWN.equals(destination.get("state"));
-    }
-
-    /** How many of these key hashes the ring routes to each destination. */
-    private static long[] sampled(RingState<RingMember> state, List<RingMember> members, long[] hashes) {
-        Map<RingMember, Integer> index = new HashMap<>();
-        members.forEach(member -> index.put(member, index.size()));
-        long[] sampled = new long[members.size()];
-        for (long hash : hashes) {
-            RingMember member = state.destinationOf(hash);
-            Integer at = member == null ? null : index.get(member);
-            if (at != null) {
-                sampled[at]++;
-            }
-        }
-        return sampled;
-    }
-
-    private static void test(Map<String, @Nullable Object> map, long[] sampled, int[] weights) {
-        ChiSquared test = null;
-        try {
-            test = ChiSquared.of(sampled, weights);
-        } catch (IllegalArgumentException e) {
-            // There are too few keys or destinations for a chi-squared test. The document's verdict says so.
-        }
-        map.put("chi_squared", test == null ? null : test.statistic());
-        map.put("degrees_of_freedom", test == null ? null : test.degreesOfFreedom());
-        map.put("p_value", test == null ? null : test.pValue());
-        map.put("cramers_v", test == null ? null : test.cramersV());
-        map.put("max_to_mean", test == null ? null : test.maxToMean());
-        map.put("alpha", ALPHA);
-        map.put("verdict", test == null ? "too few keys" : test.pValue() >= ALPHA ? "uniform" : "not uniform");
-    }
-
-    private static List<Map<String, @Nullable Object>> hotKeys(RingTraffic traffic, RingState<RingMember> state) {
-        List<Map<String, @Nullable Object>> all = new ArrayList<>();
-        for (HotKeys.HotKey hot : traffic.hotKeys(HOT)) {
-            RingMember member = state.destinationOf(hot.hash());
-            Map<String, @Nullable Object> map = new LinkedHashMap<>();
-            map.put("key", new String(hot.key(), UTF_8));
-            map.put("hash", HexFormat.of().toHexDigits(hot.hash()));
-            map.put("share", hot.share());
-            if (member != null) {
-                map.putAll(RingDocuments.destination(member));
-            }
-            all.add(map);
-        }
-        return all;
     }
 }

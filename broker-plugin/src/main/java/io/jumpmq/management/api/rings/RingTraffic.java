@@ -1,5 +1,7 @@
 package io.jumpmq.management.api.rings;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -8,6 +10,7 @@ import io.jumpmq.broker.exchange.KeySample;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.KeyTraffic;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayList;
@@ -17,12 +20,16 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The messages and keys that a ring has routed, summed over all nodes. Each node counts the messages of its own
  * publishers, and reports them with {@link #part}. Not thread-safe.
  */
 final class RingTraffic {
+    /** The least share of the messages that a hot key has. */
+    private static final double HOT = 0.01;
+
     private static final HexFormat HEX = HexFormat.of();
 
     private final List<String> unanswered = new ArrayList<>();
@@ -110,9 +117,16 @@ final class RingTraffic {
         }
     }
 
-    /** The names of the nodes whose counts are missing. */
-    List<String> unanswered() {
-        return List.copyOf(unanswered);
+    /** The hot keys have the destinations that this state of the ring gives them. */
+    KeyTraffic document(RingState<RingMember> state) {
+        List<KeyTraffic.HotKey> hotKeys = hotKeys().stream()
+                .map(hot -> new KeyTraffic.HotKey(
+                        new String(hot.key(), UTF_8),
+                        HEX.toHexDigits(hot.hash()),
+                        hot.share(),
+                        Optional.ofNullable(state.destinationOf(hot.hash())).map(RingDocuments::name)))
+                .toList();
+        return new KeyTraffic(List.copyOf(unanswered), keys.distinct(), hotKeys);
     }
 
     long routed(RingMember member) {
@@ -127,12 +141,12 @@ final class RingTraffic {
         return keys;
     }
 
-    /** The keys that make up at least this share of the messages, the hottest first. */
-    List<HotKeys.HotKey> hotKeys(double share) {
+    /** The hottest first. */
+    List<HotKeys.HotKey> hotKeys() {
         return keysByHash.entrySet().stream()
                 .map(key -> new HotKeys.HotKey(
                         key.getValue(), key.getKey(), messagesByHash.getOrDefault(key.getKey(), 0.0) / messages))
-                .filter(key -> key.share() >= share)
+                .filter(key -> key.share() >= HOT)
                 .sorted(Comparator.comparingDouble(HotKeys.HotKey::share).reversed())
                 .toList();
     }

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api.rings;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.management.api.rings.document.DestinationState;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.ScaledWeights;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -30,9 +32,6 @@ public final class RingWarnings<D> {
 
     /** Keeps a change that moves exactly that multiple from getting a warning through a floating-point error. */
     private static final double TOLERANCE = 1e-12;
-
-    /** A sentence for people, with a kind that identifies it for programs. */
-    public record Warning(String kind, String message) {}
 
     private final RingChange<D> change;
     private final Function<D, String> names;
@@ -93,18 +92,18 @@ public final class RingWarnings<D> {
     }
 
     /** All warnings for the ring of a running broker. */
-    List<Warning> ofExchange(Function<D, JsonNode> documents, Set<D> retiring, boolean isOrdered) {
+    List<Warning> ofExchange(Map<D, DestinationState> states, Set<D> retiring, boolean isOrdered) {
         List<Warning> all = new ArrayList<>();
-        Stream<D> missing = whose(weight -> weight.before() == 0)
-                .filter(one -> documents.apply(one).isMissingNode());
+        Stream<D> missing = whose(weight -> weight.before() == 0).filter(one -> !states.containsKey(one));
         add(all, "missing", missing, "the broker refuses a destination that does not exist; first declare ");
 
-        Predicate<D> hasNoConsumers =
-                one -> documents.apply(one).path("consumers").asInt(-1) == 0;
+        Predicate<D> hasNoConsumers = having(states, DestinationState::lacksConsumers);
         Stream<D> gaining = change.movement().gaining().stream();
         add(all, "no_consumers", gaining.filter(hasNoConsumers), "keys move to queues without consumers: ");
 
-        ToLongFunction<D> backlog = one -> documents.apply(one).path("messages").asLong();
+        ToLongFunction<D> backlog = one -> Optional.ofNullable(states.get(one))
+                .map(DestinationState::backlog)
+                .orElse(0L);
         Stream<D> leaving = whose(weight -> weight.after() == 0).filter(one -> !retiring.contains(one));
         add(
                 all,
@@ -130,16 +129,19 @@ public final class RingWarnings<D> {
             add(
                     all,
                     "backlog_unknown",
-                    losing.stream()
-                            .filter(one -> documents.apply(one).path("messages").isNull()),
+                    losing.stream().filter(having(states, state -> state.messages() == null)),
                     risk + "The backlog of these destinations is unknown: ");
         }
         Stream<D> pinned = whose(RingChange.Weight::changed)
-                .filter(one -> !retiring.contains(one)
-                        && documents.apply(one).path("pinned").asBoolean());
+                .filter(one -> !retiring.contains(one))
+                .filter(having(states, DestinationState::pinned));
         add(all, "pinned", pinned, "these destinations stay pinned, so a bind will not change their new weights: ");
         all.addAll(retiring.isEmpty() ? ofBuckets() : excess("")); // A retirement cannot scale the other weights.
         return all;
+    }
+
+    private Predicate<D> having(Map<D, DestinationState> states, Predicate<DestinationState> condition) {
+        return one -> Optional.ofNullable(states.get(one)).filter(condition).isPresent();
     }
 
     private Stream<D> whose(Predicate<RingChange.Weight> weight) {

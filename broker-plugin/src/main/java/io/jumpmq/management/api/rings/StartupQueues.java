@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The queues that a node's start would bind to a ring. Each node has its own files, so each reports its part. */
-public final class StartupQueues {
-    /** The field that lists them, in a ring's status and in a node's part of it. */
-    public static final String FIELD = "load_definitions_queues";
+final class StartupQueues {
+    /** The field that lists them, in a node's part of a ring's status. */
+    private static final String FIELD = "load_definitions_queues";
 
     private StartupQueues() {}
 

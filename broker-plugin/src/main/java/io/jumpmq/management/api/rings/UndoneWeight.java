@@ -12,6 +12,7 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.Needs;
 import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import java.util.ArrayList;
@@ -81,8 +82,8 @@ public record UndoneWeight(ExchangeRecord ring, AuthoredWeight set, int weight) 
                 .next(advice(binder) + ". " + acceptance(), command(binder));
     }
 
-    RingWarnings.Warning warning() {
-        return new RingWarnings.Warning(
+    Warning warning() {
+        return new Warning(
                 ProblemKind.WEIGHT_UNDONE.text(),
                 "a bind has changed the weight of " + destination() + " " + change() + ". " + advice(set.binder()));
     }

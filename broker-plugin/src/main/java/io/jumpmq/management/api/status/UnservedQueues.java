@@ -165,21 +165,15 @@ public final class UnservedQueues {
         return omitted;
     }
 
-    /** The field {@code abandoned} of a ring's document. */
-    public List<Map<String, Object>> abandoned(ExchangeRecord ring) {
+    /** The first of a ring's abandoned queues, for its document. */
+    public List<Queue> abandoned(ExchangeRecord ring) {
         return abandonedByRing.getOrDefault(List.of(ring.vhost(), ring.name()), List.of()).stream()
                 .limit(MAX_LISTED)
-                .map(queue -> Map.<String, Object>of(
-                        "queue", queue.name,
-                        "messages", queue.messages,
-                        "milliseconds", queue.millis,
-                        "expiry_deferred", queue.isExpiryDeferred,
-                        "command", retirement(queue).toString()))
                 .toList();
     }
 
     /** The command that moves a queue's messages to the ring's other queues. */
-    static NextCommand retirement(Queue queue) {
+    public static NextCommand retirement(Queue queue) {
         return new NextCommand("ring drain", queue.vhost, queue.exchange, queue.name)
                 .with("--move")
                 .needing(Needs.RETIREMENT);

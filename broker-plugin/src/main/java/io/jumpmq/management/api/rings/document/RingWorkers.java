@@ -21,8 +21,6 @@ public record RingWorkers(
         boolean ownConnectionsOnly,
         List<String> unreportedNodes,
         @Nullable Note note) {
-    /** The field that holds it in a ring's document. A ring without such queues lacks the field. */
-    public static final String FIELD = "workers";
 
     /**
      * One connection.

@@ -1,0 +1,50 @@
+package io.jumpmq.management.api.rings.document;
+
+import io.jumpmq.management.api.common.KeyFields;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a ring's document about keys whose deliveries are stopped. In each entry, {@code key} is null unless the key is
+ * printable text, and {@code hash} is null unless the ring's hash of its messages is known. A hidden entry has neither {@code hex}
+ * nor {@code hash}, since a hash can confirm a guess.
+ *
+ * @param pausedKeys those that were left behind come first
+ */
+public record HeldKeys(List<PausedKey> pausedKeys, int pausedKeysOmitted, List<Delay> longDelays) {
+    /**
+     * A key that an operator has paused in a queue.
+     *
+     * @param leftBehind whether the ring no longer routes the key to that queue
+     * @param destinations where the ring sends the key now; if its hash is unknown, the destinations that lead to its queue
+     */
+    public record PausedKey(
+            @Nullable String key,
+            @Nullable String hex,
+            @Nullable String hash,
+            String queue,
+            boolean leftBehind,
+            List<String> destinations) {
+        public PausedKey hidden() {
+            return new PausedKey(KeyFields.HIDDEN, null, null, queue, leftBehind, destinations);
+        }
+    }
+
+    /**
+     * A delay that outlasts an ordered ring's wait.
+     *
+     * @param scope {@code key}, {@code tenant}, {@code queue} or {@code unlisted}
+     * @param milliseconds null if it lasts until an operator ends it
+     */
+    public record Delay(
+            String queue,
+            String scope,
+            @Nullable String key,
+            @Nullable String hex,
+            @Nullable String hash,
+            @Nullable Long milliseconds) {
+        public Delay hidden() {
+            return new Delay(queue, scope, KeyFields.HIDDEN, null, null, milliseconds);
+        }
+    }
+}

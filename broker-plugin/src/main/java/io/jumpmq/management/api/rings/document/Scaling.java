@@ -1,0 +1,13 @@
+package io.jumpmq.management.api.rings.document;
+
+import io.jumpmq.management.http.Inline;
+import java.util.List;
+
+/**
+ * What a minimal change has made of the wanted weights.
+ *
+ * @param roundingError the largest error of a destination's share, as a part of that share
+ */
+public record Scaling(List<Weight> weights, double roundingError, List<Warning> warnings) {
+    public record Weight(@Inline DestinationName name, int weightBefore, int wanted, int weight) {}
+}
