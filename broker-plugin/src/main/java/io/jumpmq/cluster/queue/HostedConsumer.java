@@ -16,7 +16,7 @@ final class HostedConsumer implements Subscriber {
     private final @Nullable HostedAttachment attachment;
     private final long number;
     private final boolean noAck;
-    private final boolean isMember;
+    private final boolean mayStandBy;
     private long numberAtLeader;
 
     /** Whether the consumer was on standby when its state was last reported to the origin. */
@@ -40,7 +40,7 @@ final class HostedConsumer implements Subscriber {
         this.attachment = attachment;
         this.number = number;
         this.noAck = terms.noAck();
-        this.isMember = terms.member().token() != 0;
+        this.mayStandBy = terms.member().token() != 0 || terms.worker() != Subscription.NO_WORKER;
     }
 
     void register(long given) {
@@ -60,9 +60,9 @@ final class HostedConsumer implements Subscriber {
         return numberAtLeader;
     }
 
-    /** Whether it consumes from an elastic queue. */
-    boolean isMember() {
-        return isMember;
+    /** Whether it consumes from an elastic queue, or from one with a single active consumer. */
+    boolean mayStandBy() {
+        return mayStandBy;
     }
 
     /** Tells the other node when this consumer goes on standby or becomes active. */

@@ -148,7 +148,7 @@ final class HostedDeliveries {
 
     private void host(HostedConsumer consumer) {
         consumers.put(consumer.number(), consumer);
-        if (consumer.isMember()) {
+        if (consumer.mayStandBy()) {
             watchStandbys();
         }
     }
@@ -164,7 +164,7 @@ final class HostedDeliveries {
     private void reportStandbys() {
         isStandbyCheckScheduled = false;
         for (HostedConsumer consumer : consumers.values()) {
-            if (consumer.isMember()) {
+            if (consumer.mayStandBy()) {
                 consumer.reportStandby();
                 watchStandbys();
             }

@@ -42,7 +42,7 @@ final class LeaderNode {
     /** The tags of the local consumers of that node's queues, by consumer number. */
     private final Map<Long, String> consumers = new ConcurrentHashMap<>();
 
-    /** The consumers that are on standby at an elastic queue. */
+    /** The consumers that are on standby, as their queues' leaders have reported. */
     private final Set<Long> standby = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong queueChanges = new AtomicLong();

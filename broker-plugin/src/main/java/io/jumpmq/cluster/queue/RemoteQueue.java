@@ -262,13 +262,13 @@ final class RemoteQueue implements LeaderPort {
     }
 
     /**
-     * Whether a consumer is active, as the leader last reported. For a queue with a single active consumer this
-     * compares consumer tags, because the leader reports only the tag.
+     * Whether a consumer is active, as the leader last reported. Several consumers may have the active consumer's tag, so the
+     * leader also reports which ones stand by. Up to release 1.0.0, it does that only for elastic queues.
      */
     @Override
     public boolean serves(long consumer) {
         String active = figures.activeTag();
-        return active == null ? !peer.standsBy(consumer) : active.equals(peer.tag(consumer));
+        return !peer.standsBy(consumer) && (active == null || active.equals(peer.tag(consumer)));
     }
 
     @Override

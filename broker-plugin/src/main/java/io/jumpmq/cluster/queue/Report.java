@@ -18,7 +18,7 @@ enum Report {
     /** The response to a request. */
     ANSWER,
     FIGURES,
-    /** Whether a consumer of an elastic queue is on standby. */
+    /** Whether a consumer is on standby, at an elastic queue or behind a single active consumer. */
     STANDBY,
     /** The common outcome of consecutive publishes to one queue, identified by the origin's sequence numbers. */
     OUTCOMES

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param queues the names of the queues that the bits stand for. Another node's ring may be a change ahead or behind
  * @param priorities for each queue, the highest priority among these workers' consumers
  * @param activeWorkers for each queue that this node leads, the id of the worker with its active consumer. Only the leader knows
- *     that: other nodes learn a consumer tag, which several workers may use
+ *     that at once: other nodes learn it up to a second later
  * @param omitted the number of further workers, which have the fewest active queues
  */
 record WorkersPart(
