@@ -225,7 +225,8 @@ class MinimalChangeTest {
         channel.basicPublish("", "a", null, new byte[0]);
         channel.basicPublish("", "b", null, new byte[0]);
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
-        channel.basicConsume("b", new DefaultConsumer(channel));
+        Channel worker = channel.getConnection().createChannel();
+        worker.basicConsume("b", new DefaultConsumer(worker));
 
         await().untilAsserted(
                         () -> assertThat(refuse("preview x a=0 --minimal")).contains("no consumer: a."));
@@ -238,6 +239,10 @@ class MinimalChangeTest {
                 .contains("ring drain --move");
         refuse("set x a=50 --minimal --yes");
 
+        // A wait from the binds may cover the message in a. The retirement then ends only when a consumer has
+        // acknowledged it.
+        worker.close();
+        channel.basicConsume("b", true, new DefaultConsumer(channel));
         follow(refuse("drain x a --minimal --yes"));
         assertThat(weights()).isEqualTo("{b=100, c=100}");
     }
