@@ -59,13 +59,13 @@ public final class IgnoredSettings {
      * Returns an exchange's ignored arguments and policy keys. Queue keys in a policy for all objects are expected, and
      * are not reported.
      */
-    public static List<IgnoredSetting> of(ExchangeRecord exchange) {
+    public static List<IgnoredSetting> of(ExchangeRecord exchange, ClusterRecord cluster) {
         List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
         ignored.addAll(ofArguments(
                 exchange.arguments(),
                 name -> exchange.hasRing() && RingSettings.ARGUMENTS.contains(name)
                         ? RingSettings.whyIgnored(
-                                withoutPrefix(name), exchange.arguments().get(name), exchange)
+                                withoutPrefix(name), exchange.arguments().get(name), exchange, cluster)
                         : null));
         EffectivePolicy effective = exchange.policy();
         effective.definition().forEach((key, value) -> {
@@ -73,7 +73,7 @@ public final class IgnoredSettings {
             if (key.equals(ALTERNATE)) {
                 add(ignored, key, policy, overridden(value, exchange.arguments(), key));
             } else if (RingSettings.KEYS.contains(key)) {
-                add(ignored, key, policy, RingSettings.whyIgnored(key, value, exchange));
+                add(ignored, key, policy, RingSettings.whyIgnored(key, value, exchange, cluster));
             } else if (policy.target() == Policy.Target.EXCHANGES || key.startsWith("federation-")) {
                 add(ignored, key, policy, inPolicy(key, Policy.Target.EXCHANGES));
             }

@@ -49,7 +49,10 @@ class SeedUpgradeTest {
                 TestIds.NODE));
         ExchangeRecord stored = node.vhost().requireExchange("x");
         assertThat(stored.seed()).isZero();
-        assertThat(IgnoredSettings.of(stored)).singleElement().asString().contains("before seeds existed");
+        assertThat(IgnoredSettings.of(stored, node.catalog.cluster()))
+                .singleElement()
+                .asString()
+                .contains("before seeds existed");
         assertThat(node.run(ring(seed))).isEmpty();
         assertThat(node.run(ring(8))).isEmpty();
     }

@@ -59,6 +59,10 @@ class SpreadSettingTest {
         return weights;
     }
 
+    private List<IgnoredSetting> ignoredOn(ExchangeRecord ring) {
+        return IgnoredSettings.of(ring, node.catalog.cluster());
+    }
+
     private void foundCluster() {
         ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
@@ -72,9 +76,9 @@ class SpreadSettingTest {
 
         node.run(policy(true));
         assertThat(plain.spreadsConsumers()).isTrue();
-        assertThat(IgnoredSettings.of(plain)).isEmpty();
+        assertThat(ignoredOn(plain)).isEmpty();
         assertThat(off.spreadsConsumers()).isFalse();
-        assertThat(IgnoredSettings.of(off).toString()).contains("the argument x-spread-consumers overrides it");
+        assertThat(ignoredOn(off).toString()).contains("the argument x-spread-consumers overrides it");
     }
 
     @Test
@@ -124,6 +128,23 @@ class SpreadSettingTest {
                 .hasMessageContaining("the policy key spread-consumers");
         ring("x", Map.of("x-spread-consumers", "wrong"));
         assertThat(ring("x", ON).spreadsConsumers()).isFalse();
+    }
+
+    @Test
+    void theArgumentIsReportedAsIgnoredUntilTheLastNodeIsUpgraded() {
+        foundCluster();
+        node.run(ADMIT_OLDER);
+        ExchangeRecord ring = ring("on", ON);
+
+        assertThat(ignoredOn(ring))
+                .singleElement()
+                .asString()
+                .contains("x-spread-consumers", "once the upgrade is finished");
+        assertThat(ignoredOn(ring("off", Map.of("x-spread-consumers", false)))).isEmpty();
+
+        node.run(new Command.AdmitMember(
+                new Member(NodeId.of(9, 9), "n2", "two", 1, "new"), ClusterRecord.SPREAD_CONSUMERS));
+        assertThat(ignoredOn(ring)).isEmpty();
     }
 
     @Test

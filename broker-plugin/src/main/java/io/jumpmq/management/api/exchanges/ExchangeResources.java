@@ -107,7 +107,8 @@ public final class ExchangeResources {
                 exchange.policy().policy() == null
                         ? null
                         : exchange.policy().policy().name());
-        Documents.ignored(map, IgnoredSettings.of(exchange));
+        Documents.ignored(
+                map, IgnoredSettings.of(exchange, node.broker().catalog().cluster()));
         Documents.conflicts(map, PolicyConflict.of(exchange));
         QueueRecord holding = exchange.holdingQueue();
         if (holding != null) {

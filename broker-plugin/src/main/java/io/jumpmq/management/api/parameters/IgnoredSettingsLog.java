@@ -112,7 +112,7 @@ public final class IgnoredSettingsLog implements BrokerListener {
     }
 
     private void check(ExchangeRecord exchange) {
-        report(exchange.vhost(), exchange, IgnoredSettings.of(exchange));
+        report(exchange.vhost(), exchange, IgnoredSettings.of(exchange, catalog.cluster()));
         reportConflicts(exchange.vhost(), PolicyConflict.of(exchange));
     }
 

@@ -139,8 +139,10 @@ final class RingStatus {
                 .toList();
     }
 
-    private static Optional<List<StatusDocument.Ignored>> ignoredSettings(ExchangeRecord ring) {
-        List<StatusDocument.Ignored> all = IgnoredSettings.of(ring).stream()
+    private Optional<List<StatusDocument.Ignored>> ignoredSettings(ExchangeRecord ring) {
+        List<StatusDocument.Ignored> all = IgnoredSettings.of(
+                        ring, node.broker().catalog().cluster())
+                .stream()
                 .map(one -> new StatusDocument.Ignored(one.key(), one.policy(), one.reason()))
                 .toList();
         return all.isEmpty() ? Optional.empty() : Optional.of(all);
