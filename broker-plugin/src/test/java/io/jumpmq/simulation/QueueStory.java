@@ -49,6 +49,7 @@ final class QueueStory extends Story {
     private static final long DEAD_LETTER_RETRY_MILLIS = 1_000;
     private static final long CREDIT_RETRY_MILLIS = 100;
     private static final long CREDIT_STEP_MILLIS = 2;
+    private static final long MAX_CREDIT_DELAY_MILLIS = 500;
     private static final int MAX_IDLE_SECONDS = 3;
     private static final int LARGE_BODY_BYTES = 120_000;
 
@@ -197,6 +198,7 @@ final class QueueStory extends Story {
         boolean hadAlarm = !node.broker().backpressure().alarms().isEmpty();
         client.publish(CONTROL, "", QUEUE, properties, body(message));
         rest();
+        awaitDecoding();
         if (client.isHeldByAlarm()) {
             counts.add("blocked publishes");
             withAmpleMemory(this::rest);
@@ -567,6 +569,16 @@ final class QueueStory extends Story {
         replies.clear();
         client.send(channel, method);
         rest();
+        awaitDecoding();
+    }
+
+    /** Lets time pass while the broker does not decode, because a queue delays the connection's credit. */
+    private void awaitDecoding() {
+        for (long waited = 0;
+                waited < MAX_CREDIT_DELAY_MILLIS && client.isWaiting() && !client.isHeldByAlarm();
+                waited += CREDIT_STEP_MILLIS) {
+            advance(CREDIT_STEP_MILLIS);
+        }
     }
 
     private Received call(int channel, Method method) {
