@@ -40,6 +40,8 @@
     <slow.skip>true</slow.skip>
     <!-- The build warns of each test class that takes more CPU time. The profiles that run slow tests have no such limit. -->
     <test.warning.seconds>5</test.warning.seconds>
+    <!-- These belong in "mvn verify" whatever they cost: the stories, and the guards of the layers and of the releases. -->
+    <test.warning.exempt>.*StoryTest|io.jumpmq.architecture..*|.*[.]Released[A-Za-z]*Test</test.warning.exempt>
     <!-- These two only end a hang. The second also ends a loop that ignores interrupts. -->
     <test.timeout>15m</test.timeout>
     <fork.timeout.seconds>3600</fork.timeout.seconds>

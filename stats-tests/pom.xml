@@ -87,6 +87,7 @@
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-Dtests.required=${tests.required}</argument>
                 <argument>-Dwarning.seconds=${test.warning.seconds}</argument>
+                <argument>-Dwarning.exempt=${test.warning.exempt}</argument>
                 <argument>../broker-plugin/src/build/java/SlowestTests.java</argument>
                 <argument>${maven.build.timestamp}</argument>
                 <argument>../exchange-core/target</argument>

@@ -15,7 +15,8 @@ import org.xml.sax.helpers.DefaultHandler;
 /**
  * Prints the slowest test classes of a Maven run. Arguments: the instant when the run began, and build directories. With
  * {@code -Dtests.required=true}, it fails if no test has run. With {@code -Dwarning.seconds=N}, it warns of each class
- * that took more CPU time, as {@code io.jumpmq.testing.CpuTimes} has recorded it.
+ * that took more CPU time, as {@code io.jumpmq.testing.CpuTimes} has recorded it, unless the regular expression
+ * {@code -Dwarning.exempt} matches its name.
  */
 public final class SlowestTests extends DefaultHandler {
     private static final int SHOWN = 10;
@@ -48,7 +49,8 @@ public final class SlowestTests extends DefaultHandler {
         }
         if (timings.hasRunTests) {
             timings.printClasses();
-            timings.warn(Integer.getInteger("warning.seconds", Integer.MAX_VALUE));
+            timings.warn(
+                    Integer.getInteger("warning.seconds", Integer.MAX_VALUE), System.getProperty("warning.exempt", ""));
         } else if (Boolean.getBoolean("tests.required")) {
             System.out.println("No test has run: check the name that -Dtest gives.");
             System.exit(1);
@@ -79,10 +81,11 @@ public final class SlowestTests extends DefaultHandler {
         elapsedTimes.stream().sorted(SLOWEST_FIRST).limit(SHOWN).forEach(SlowestTests::print);
     }
 
-    private void warn(int limitSeconds) {
+    private void warn(int limitSeconds, String exemptNames) {
         cpuTimes.sort(Comparator.comparing(CpuTime::testClass, SLOWEST_FIRST));
         for (CpuTime time : cpuTimes) {
-            if (time.testClass().seconds() > limitSeconds) {
+            if (time.testClass().seconds() > limitSeconds
+                    && !time.testClass().name().matches(exemptNames)) {
                 System.out.printf(
                         Locale.ROOT,
                         "[WARNING] %s took %.1f s of CPU time, which is over %d s. Make it faster, or tag its"

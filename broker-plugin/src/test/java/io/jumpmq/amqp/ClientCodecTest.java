@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -88,6 +89,7 @@ class ClientCodecTest {
     }
 
     @Test
+    @Tag("slow")
     void bothCodecsAgreeOnEverySubsetOfProperties() throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int subset = 0; subset < 1 << 14; subset++) {

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +115,7 @@ class Amqp10RestartTest {
     }
 
     @Test
+    @Tag("slow")
     void aMessageWithoutTheDurableFieldIsKeptAndDeliveredAsNotDurable() throws Exception {
         try (JumpMq broker = start()) {
             declare(broker, "q");

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Each start reports what the files of a directory say and the broker does not apply, whether it imports them or skips
  * them as unchanged. The broker has the ring {@code x} with the queues a and b.
  */
+@Tag("slow")
 class DefinitionDirectoryTest {
     private static final String SHARD = """
             {"queues": [{"vhost": "/", "name": "c"}],

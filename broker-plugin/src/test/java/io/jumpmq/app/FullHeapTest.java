@@ -25,9 +25,11 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a node refuses at each level of its heap, which these tests set. {@link HeapExhaustionIT} fills real heaps. */
+@Tag("slow")
 class FullHeapTest {
     private static final long HEAP = 16 << 20;
 

@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The launcher and the jar, as a user starts them. */
+@Tag("slow")
 class LauncherIT {
     private static final Path LAUNCHER =
             Path.of("..", "jumpmq").toAbsolutePath().normalize();

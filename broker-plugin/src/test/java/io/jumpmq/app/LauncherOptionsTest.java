@@ -9,6 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The user's JVM options override the launcher's defaults, wherever Java reads them from. A script stands in for Java,
  * and prints its arguments.
  */
+@Tag("slow")
 class LauncherOptionsTest {
     private static final String SERIAL = "-XX:+UseSerialGC";
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The commands that generate load, {@code perf} and {@code demo}, against a broker in this process. */
+@Tag("slow")
 class LoadCommandsTest {
     private static JumpMq broker = start();
 
@@ -167,7 +168,6 @@ class LoadCommandsTest {
     }
 
     @Test
-    @Tag("slow")
     void theFullDemoMeasuresKeyOrderAndLoadBalanceWithAndWithoutTheirFeatures() throws Exception {
         Result result = run("demo", "--uri", broker.uri(), "--messages", "3000", "--format", "json");
         assertThat(result.code()).as(result.out() + result.err()).isZero();
@@ -198,7 +198,6 @@ class LoadCommandsTest {
     }
 
     @Test
-    @Tag("slow")
     void demoComparePrintsPlainRowsAndDeletesItsDurableQueue() throws Exception {
         try (JumpMq own =
                 JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {

@@ -83,6 +83,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>The fixtures of a {@link SegmentWorkload} and a {@link ClockWorkload} hold nothing else, and need no JSON file.
  */
+@Tag("slow")
 class OldStoreTest {
     private static final Path STORES = Path.of("src/test/resources/stores");
     private static final Path OBSERVATIONS = Path.of("src/test/resources/releases/workload-observations.json");
@@ -210,7 +211,6 @@ class OldStoreTest {
 
     @ParameterizedTest
     @MethodSource("stoppedNodes")
-    @Tag("slow")
     void oneThatHadStoppedCleanlyOpensToo(String fixture, @TempDir Path directory) throws Exception {
         assertNodeOpens(fixture, directory);
     }
@@ -288,7 +288,6 @@ class OldStoreTest {
 
     /** A fixture holds whatever its release read back, so this test compares the observations with the right values. */
     @Test
-    @Tag("slow")
     void thisBuildKeepsTenantsPausesTransfersAndChangesAcrossARestart(@TempDir Path directory) throws Exception {
         try (JumpMq broker = start(directory)) {
             List<NodeEndpoint> nodes = List.of(NodeEndpoint.of(broker));
@@ -329,7 +328,6 @@ class OldStoreTest {
     }
 
     @Test
-    @Tag("slow")
     void migratingAClusterNodesDataNamesTheQuorumQueuesThatWillGainReplicas(@TempDir Path folder) throws Exception {
         unpack("0e52d9b-cluster-killed.zip", folder);
         StringBuilder said = new StringBuilder();
@@ -354,7 +352,6 @@ class OldStoreTest {
 
     @ParameterizedTest
     @MethodSource("killedClusters")
-    @Tag("slow")
     void aClusterOfAnEarlierReleaseOpensWithAllItsContents(String fixture, @TempDir Path folder) throws Exception {
         assertClusterOpens(fixture, folder);
     }
@@ -369,7 +366,6 @@ class OldStoreTest {
     /** The folder {@code former} is a node of the cluster that {@code store recover} has replaced. */
     @ParameterizedTest
     @MethodSource("recoveredClusters")
-    @Tag("slow")
     void aRecoveredClusterOpensAndStillRecognizesTheFormerOne(String fixture, @TempDir Path folder) throws Exception {
         assertClusterOpens(fixture, folder);
 
@@ -410,7 +406,6 @@ class OldStoreTest {
      * had not yet confirmed are stored on both nodes.
      */
     @Test
-    @Tag("slow")
     void aQueueMoveThatAnEarlierReleaseBeganIsFinishedInOrder(@TempDir Path folder) throws Exception {
         unpack("0e52d9b-moving.zip", folder);
         assertThat(migrate(folder.resolve("n3"), 2)).contains("The move of queue 'orders'");

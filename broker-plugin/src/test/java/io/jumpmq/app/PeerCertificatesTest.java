@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Which certificates the listeners and links accept. Clients trust only the root CA, and the broker's {@code certfile}
  * lacks the intermediate CA that issued its certificate.
  */
+@Tag("slow")
 class PeerCertificatesTest {
     private static final String AMQP = "ssl_options";
     private static final String MANAGEMENT = "management.ssl";

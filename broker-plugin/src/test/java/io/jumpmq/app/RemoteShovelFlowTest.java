@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What a shovel takes from a source over a connection, what that costs the source, and what the connection passes on.
  * The shovel runs {@code here}, with 2 MiB for its connections' messages. Its destination is the queue "b".
  */
+@Tag("slow")
 class RemoteShovelFlowTest {
     private static final int MEMORY_BYTES = 2 << 20;
     private static final int MAX_MESSAGE_BYTES = 1 << 20;

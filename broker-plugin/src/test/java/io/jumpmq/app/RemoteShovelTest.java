@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +87,7 @@ class RemoteShovelTest {
                 .noneMatch(thread -> thread.getName().startsWith("jumpmq-shovel")));
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRestartOfTheOtherBrokerLosesNothing(boolean pulls) throws Exception {
@@ -171,6 +173,7 @@ class RemoteShovelTest {
     }
 
     @Test
+    @Tag("slow")
     void tlsVerifiesTheCertificateAndTheHostNameByDefault() throws Exception {
         Openssl openssl = new Openssl(folder);
         openssl.selfSigned("ca");

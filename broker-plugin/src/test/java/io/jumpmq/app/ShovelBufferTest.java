@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The queue behind a source exchange of the shovel's own broker. The destination exchange is missing until a test calls
  * {@link #arrived}, so the shovel's worker cannot run before that.
  */
+@Tag("slow")
 class ShovelBufferTest {
     private static final String LOCAL = "amqp://";
     private static final String SERVER_NAMED = "^amq\\.gen.*";

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Shovels within one broker. Most tests run twice: with a shovel that uses the broker directly, and with one that
  * connects to its AMQP port.
  */
+@Tag("slow")
 class ShovelTest {
     private static final String A_TO_B = "'src-queue': 'a', 'dest-queue': 'b'";
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A single node keeps an exchange that is not durable, and a program may declare it differently after a restart. */
+@Tag("slow")
 class TransientExchangeTest {
     private static final String RING = "x-consistent-hash";
     private static final List<String> QUEUES = List.of("a", "b", "c", "d");
@@ -128,7 +129,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void anotherArgumentWithoutEffectIsStoredAndMovesNoKey() throws Exception {
         String digest = startWithRing(Map.of("owner", "billing"));
         Channel channel = restart();
@@ -160,7 +160,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void otherFlagsKeepThePinsAndMakeNobodyTheAuthorOfAWeight() throws Exception {
         startWithRing(Map.of());
         api.put("rings/%2F/ring/weights", "{\"weights\":{\"b\":2},\"pin\":true}")
@@ -177,7 +176,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void aDestinationOfAnotherTypeMakesNobodyTheAuthorOfItsWeight() throws Exception {
         Channel channel = restart();
         channel.exchangeDeclare("outer", RING, true);
@@ -272,7 +270,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void aRingKeepsItsLayoutAndOtherClientsBindingsWhenADestinationIsReplaced() throws Exception {
         Channel channel = restart();
         channel.exchangeDeclare("outer", RING, true);
@@ -291,7 +288,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void aDelayedExchangeIsNotReplacedOnceItHoldsNewMessages() throws Exception {
         Map<String, Object> delayed = Map.of("x-delayed-type", "fanout");
         restart().exchangeDeclare("later", "x-delayed-message", false, false, delayed);
@@ -345,7 +341,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void aRefusedImportChangesNothing() throws Exception {
         String digest = startWithRing(Map.of());
         Channel channel = restart();
@@ -373,7 +368,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void anImportReplacesExchangesThatAreBoundToEachOther() throws Exception {
         startWithRing(Map.of());
         Channel channel = connection.createChannel();
@@ -402,7 +396,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void aSkippedFileReplacesNoExchange() throws Exception {
         Path file = Files.writeString(folder.resolve("definitions.json"), """
                 {"exchanges": [{"vhost": "/", "name": "ring", "type": "direct", "durable": false}]}
@@ -421,7 +414,6 @@ class TransientExchangeTest {
     }
 
     @Test
-    @Tag("slow")
     void aFileIsAppliedWhenItChangesTheExchangeAndMayBeSkippedOtherwise() throws Exception {
         String definitions = """
                 {"exchanges": [{"vhost": "/", "name": "ring", "type": "%s", "durable": false}],

@@ -71,6 +71,7 @@ class UnchangedDefinitionsTest {
                 .asInt();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anOperatorsChangeStaysUntilAFileChanges(boolean isDirectory) throws IOException {

@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks, damages and repairs a data directory that a broker has written. */
+@Tag("slow")
 class StoreCommandsTest {
     private static final int MESSAGES = 100;
 

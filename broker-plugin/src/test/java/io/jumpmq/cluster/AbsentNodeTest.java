@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What a simulated cluster does with the queues and exchanges of a node that crashes, is cut off or stops. An
  * <i>eviction</i> deletes the exclusive and temporary queues of a node that stays unreachable; see {@link Evictions}.
  */
+@Tag("slow")
 class AbsentNodeTest {
     private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(1), Flaw.none());
     private final ClusteredNode first;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests of a queue that is many times larger than its node's memory, and whose messages expire or stay unacknowledged
  * during an alarm, a restart or a loss of quorum.
  */
+@Tag("slow")
 class BacklogTest {
     private static final long SEED = 20_261_225;
     private static final int CHANNEL = 1;

@@ -36,11 +36,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Catalog replication and membership changes in a simulated cluster of three brokers. */
+@Tag("slow")
 class ClusterOfBrokersTest {
     private static final FieldTable AWAIT_ALL = FieldTable.of(Map.of("x-await", "all"));
 

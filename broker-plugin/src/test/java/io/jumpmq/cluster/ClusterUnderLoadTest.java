@@ -29,11 +29,13 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of three brokers with publishers on each, and a ring whose queues are spread over all of them. */
+@Tag("slow")
 class ClusterUnderLoadTest {
     private static final int QUEUES = 6;
     private static final int KEYS = 20;

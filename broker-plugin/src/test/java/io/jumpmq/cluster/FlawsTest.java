@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.testing.ExpectedLog;
 import java.util.EnumSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Shows that the simulation can fail: it detects each flaw within a few seeds from the given one. */
 @ExpectedLog(ExpectedLog.SIMULATED_DISK_FAULT)
+@Tag("slow")
 class FlawsTest {
     private static final int SEEDS = 20;
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -137,6 +138,7 @@ class HeldMessagesTest extends SimulatedRing {
         ack(consumer, "newest");
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @MethodSource("limits")
     void noHeldMessageIsDroppedOrRefusedForLength(Map<String, Object> kind, Event event, Map<String, Object> limit)

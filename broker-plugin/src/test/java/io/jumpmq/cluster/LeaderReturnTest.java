@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a node leads its former queues again once it has been available for a while. */
+@Tag("slow")
 class LeaderReturnTest extends ReplicationScenario {
 
     /** Pauses the first leader until it is replaced, although it is healthy. */

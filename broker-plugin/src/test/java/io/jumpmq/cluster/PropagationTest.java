@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * By default, a catalog change such as a declaration is answered only when every reachable node has applied it. All
  * times are simulated.
  */
+@Tag("slow")
 class PropagationTest {
     private final ClusterOfBrokers cluster = new ClusterOfBrokers(new SplittableRandom(1), Flaw.none());
     private final ClusteredNode leader;

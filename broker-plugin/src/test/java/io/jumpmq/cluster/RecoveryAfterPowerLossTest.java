@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -253,6 +254,7 @@ class RecoveryAfterPowerLossTest {
         assertThat(stored(disks).user("late")).isNotNull();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {StoreDisks.CATALOG, StoreDisks.MESSAGES, StoreDisks.CONSENSUS})
     void afterAnInterruptionAtAnyStepThePlanIsTrueAndTheResultIsTheSame(String directory) throws IOException {

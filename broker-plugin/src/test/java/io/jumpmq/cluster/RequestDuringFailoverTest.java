@@ -7,6 +7,7 @@ import io.jumpmq.simulation.SimulatedNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -58,6 +59,7 @@ class RequestDuringFailoverTest extends ReplicationScenario {
         expectDeliveryWhenDue();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34, 55})
     void aRequestDuringALeaderTransferTakesEffect(int ticks) throws IOException {

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests of a node that is restored from a backup that lacks entries of the catalog's log. A node is <i>marked</i> if
  * the operator has run {@code store mark-restored} on it.
  */
+@Tag("slow")
 class RestoredNodeTest extends ReplicationScenario {
     private ClusteredNode restored;
     private ClusteredNode stale;
@@ -248,7 +249,6 @@ class RestoredNodeTest extends ReplicationScenario {
      */
     @ParameterizedTest
     @CsvSource({"false, 0, 0", "false, 150, 0", "true, 0, 0", "true, 150, 0", "true, 150, 35"})
-    @Tag("slow")
     @ExpectedLog("its log differs")
     void afterAnUnmarkedRestoreTheUpToDateNodeStopsAndKeepsItsMessages(
             boolean staleLedTheCatalog, int changes, int elections) throws IOException {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The quorum queue a of an ordered ring has a backlog and no consumer. Its replacement b, led by another node, waits
  * for it. A fault strikes while b relays that backlog to its consumer.
  */
+@Tag("slow")
 class RetirementRelayClusterTest extends ReplicationScenario {
     private static final int KEYS = 12;
 

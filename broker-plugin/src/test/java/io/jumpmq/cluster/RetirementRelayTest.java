@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -137,6 +138,7 @@ class RetirementRelayTest extends SimulatedRing {
      * The instances start, stop and return in any order, consumers requeue and lose their connections, and the node
      * crashes.
      */
+    @Tag("slow")
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void keysStayInOrderInAnyOrderOfEvents(long seed) throws IOException {

@@ -30,11 +30,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that shovels and retirements keep their order while queues refuse, routes change and nodes stall. */
+@Tag("slow")
 class TransferOrderTest extends ReplicationScenario {
     private static final Map<String, Object> QUORUM = Map.of("x-queue-type", "quorum");
 

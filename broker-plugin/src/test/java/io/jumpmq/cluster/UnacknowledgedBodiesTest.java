@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Consumers that hold several times their node's memory in unacknowledged deliveries. */
+@Tag("slow")
 class UnacknowledgedBodiesTest {
     private static final int CHANNEL = 1;
     private static final int MESSAGES = 80;

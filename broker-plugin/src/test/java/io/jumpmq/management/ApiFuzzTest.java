@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -166,6 +167,7 @@ class ApiFuzzTest {
     }
 
     @Test
+    @Tag("slow")
     void randomRequestsSucceedOrAreRefusedWithAReason() {
         fuzz(2_000);
     }

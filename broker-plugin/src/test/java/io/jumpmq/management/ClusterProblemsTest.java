@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The list of problems covers all nodes, and says when it cannot. */
+@Tag("slow")
 class ClusterProblemsTest {
     private static List<String> rows(JsonNode list) {
         return list.path("problems")
@@ -38,7 +39,6 @@ class ClusterProblemsTest {
     }
 
     @Test
-    @Tag("slow")
     void aRingIsNotCalledUnservedWhileANodeIsSilent(@TempDir Path folder) throws Exception {
         List<JumpMq> nodes = start(folder);
         try {
@@ -62,7 +62,6 @@ class ClusterProblemsTest {
     }
 
     @Test
-    @Tag("slow")
     void theOldestOfManyUnservedQueuesAreListedAndTheOthersAreCounted(@TempDir Path folder) throws Exception {
         List<JumpMq> nodes = start(folder);
         try {
@@ -196,7 +195,6 @@ class ClusterProblemsTest {
     }
 
     @Test
-    @Tag("slow")
     void aQueueThatWaitsForAFullFollowerIsDownUntilItIsPurged(@TempDir Path folder) throws Exception {
         List<JumpMq> nodes = start(folder);
         try {

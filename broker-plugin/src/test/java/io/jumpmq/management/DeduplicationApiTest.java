@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients and operators see of the deduplication window, on a single node with a store. */
+@Tag("slow")
 class DeduplicationApiTest {
     private static final int MEMORY_BYTES = 256 << 10;
 

@@ -22,10 +22,12 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients and operators see of a delayed exchange. */
+@Tag("slow")
 class DelayedExchangeTest {
     private static final int HOUR = 3_600_000;
     private static final String HOLDING = "amq.delayed.later";

@@ -3,9 +3,11 @@ package io.jumpmq.management;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.app.CapturedLog;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node starts although {@code load_definitions} differs from its objects. */
+@Tag("slow")
 class EditedDefinitionsTest extends BrokerScene {
     private static final String KIND = "definition_differs";
 

@@ -15,12 +15,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What operators see and change of an elastic queue: over HTTP, on the command line and in the metrics. */
+@Tag("slow")
 class ElasticApiTest {
     private static final String[] KEYS =
             IntStream.range(0, 200).mapToObj(i -> "customer-" + i).toArray(String[]::new);

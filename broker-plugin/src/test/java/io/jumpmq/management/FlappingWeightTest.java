@@ -6,9 +6,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.app.CapturedLog;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications disagree about the weight of queue a on the ring {@code x}, which starts at 25. */
+@Tag("slow")
 class FlappingWeightTest extends BrokerScene {
     private static final String KIND = "weight_flapping";
 

@@ -7,9 +7,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A publisher's own {@code x-jumpmq-ttl} header does not expire a message that the broker sends on. */
+@Tag("slow")
 class ForgedTtlTest extends KeyScenario {
     private void publishForged(String exchange, String routingKey, Map<String, Object> more) throws Exception {
         Map<String, Object> headers = new HashMap<>(more);

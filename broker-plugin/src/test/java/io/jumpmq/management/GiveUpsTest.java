@@ -11,11 +11,13 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue that drops or dead-letters many of its messages appears in the problems, its verdict and the metrics. */
+@Tag("slow")
 class GiveUpsTest extends KeyScenario {
     private static final int MESSAGES = 20;
 

@@ -16,11 +16,13 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The exchange argument {@code hash-seed}, and the warnings for nested rings without it. */
+@Tag("slow")
 class HashSeedTest extends BrokerScene {
     private static final int KEYS = 800;
 

@@ -8,12 +8,14 @@ import io.jumpmq.cli.CommandLineRun;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Operators see each member's share of an elastic queue's messages, the queue's hot keys, and which hot keys a change
  * of members or weights would move.
  */
+@Tag("slow")
 class HotKeysApiTest {
     private final Api api = Api.of(Api.embedded());
     private final String queue = Api.unique("hot");

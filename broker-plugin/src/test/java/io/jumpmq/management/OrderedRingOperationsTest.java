@@ -18,11 +18,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What operators see of the ordered ring {@code x}, whose queue {@code old} has three messages and no consumer. */
+@Tag("slow")
 class OrderedRingOperationsTest {
     private final JumpMq broker = JumpMq.builder()
             .host("127.0.0.1")

@@ -18,12 +18,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * No route and no command takes a name with reserved characters for another name. The broker has an object of each kind
  * named {@code orders}. A name that only resembles it must be treated like any other unknown name, or be refused.
  */
+@Tag("slow")
 class OtherObjectsTest {
     private static final String KNOWN = "orders";
     private static final Pattern VARIABLE = Pattern.compile("\\{[^}]+}");

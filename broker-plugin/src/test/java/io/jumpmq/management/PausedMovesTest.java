@@ -11,11 +11,13 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator moves messages from the paused queue {@code work} to {@code target}, while clients get none. */
+@Tag("slow")
 class PausedMovesTest extends KeyScenario {
     private static final String QUEUE = "queues/%2F/work";
     private static final String SHOVELS = "parameters/shovel/%2F/";

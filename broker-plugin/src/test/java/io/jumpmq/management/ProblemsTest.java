@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The list of problems of one node: each problem appears, and the command in its row resolves it. */
+@Tag("slow")
 class ProblemsTest extends KeyScenario {
     private static final Map<String, String> ELASTIC = Map.of("x-queue-type", "elastic", "x-hash-header", "customer");
 
@@ -434,7 +435,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void aShovelWaitsUntilItsDestinationHasRoom() throws Exception {
         declare("full", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
         publish("", "dead", Map.of(), "fits", "waits");
@@ -452,7 +452,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void deadLettersWaitUntilTheirTargetExists() throws Exception {
         declare("work", Map.of("x-queue-type", "elastic", "x-dead-letter-routing-key", "missing"));
         publish("", "work", Map.of(), "bad");
@@ -485,7 +484,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void aMessageThatHangsAfterARestartIsSkippedByItsCommand() throws Exception {
         declare("work", ELASTIC);
         publish("", "work", Map.of("customer", "k"), "hangs");
@@ -502,7 +500,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void theOnlyHandlerThatHangsIsOneCriticalRow() throws Exception {
         declare("work", ELASTIC);
         Channel worker = connection.createChannel();
@@ -537,7 +534,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void anAbandonedQueueIsReportedEverywhereUntilItsCommandHasRetiredIt() throws Exception {
         channel.exchangeDeclare("shards", "x-consistent-hash", false, true, Map.of("x-retire-after", 600_000));
         for (String queue : List.of("served", "left")) {
@@ -577,7 +573,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void anUnboundQueueIsListedOnlyWhileAnOrderedRingWaitsForIt() throws Exception {
         for (String ring : List.of("plain", "ordered")) {
             Map<String, Object> arguments =
@@ -600,7 +595,6 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    @Tag("slow")
     void aRetirementThatWaitsForAConsumerIsBlocked() throws Exception {
         channel.exchangeDeclare("pair", "x-consistent-hash", false, true, null);
         for (String queue : List.of("stays", "goes")) {

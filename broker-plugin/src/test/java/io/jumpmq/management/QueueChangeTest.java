@@ -7,12 +7,14 @@ import io.jumpmq.app.CapturedLog;
 import io.jumpmq.cli.CommandLineRun;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes a queue in place, and takes a message out of a paused one, as an operator does. */
+@Tag("slow")
 class QueueChangeTest extends BrokerScene {
     private static final String QUEUE = "queues/%2F/q";
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator acts on a whole queue, on all its stuck keys, or on a key's whole backlog. */
+@Tag("slow")
 class QueueOperationsTest extends KeyScenario {
     private static final String QUEUE = "queues/%2F/work";
     private static final String KEYS = QUEUE + "/keys/";
@@ -257,7 +258,6 @@ class QueueOperationsTest extends KeyScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Tag("slow")
     void aKeysPagedOutBacklogIsListedAndPurged(boolean isElastic) throws Exception {
         declareRetrying(isElastic);
         for (int i = 0; i < 1_500; i++) {

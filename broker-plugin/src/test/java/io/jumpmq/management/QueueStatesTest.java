@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DeliverCallback;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An outage and a pause appear in the API, the commands and the metrics. */
@@ -24,6 +25,7 @@ class QueueStatesTest extends KeyScenario {
     }
 
     @Test
+    @Tag("slow")
     void anOutageIsReportedUntilTheServiceReturns() throws Exception {
         declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
         for (int key = 0; key < 200; key++) {

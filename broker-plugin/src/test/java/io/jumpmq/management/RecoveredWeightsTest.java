@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The Java client repeats all its binds when it recovers a connection. These tests follow the manual's way to change a
  * weight from a client, on the ring {@code x}, whose queues a, b and c start at 100.
  */
+@Tag("slow")
 class RecoveredWeightsTest extends BrokerScene {
     private final AtomicReference<Socket> socket = new AtomicReference<>();
     private final AtomicInteger recoveries = new AtomicInteger();

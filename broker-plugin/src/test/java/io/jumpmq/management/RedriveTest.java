@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A redrive returns dead letters, in order, to the queue in which they died, which the test names call their
  * <i>origin</i>. Dead letters that cannot return stay in the dead-letter queue.
  */
+@Tag("slow")
 class RedriveTest extends KeyScenario {
     private static final String REDRIVE = "queues/%2F/dead/redrive";
 

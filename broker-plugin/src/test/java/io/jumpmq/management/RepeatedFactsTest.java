@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Where a definitions file states a fact twice, or an existing object keeps it, an edit takes effect or is reported. */
+@Tag("slow")
 class RepeatedFactsTest extends BrokerScene {
     private JsonNode report(String path, String file) {
         return api.post(path + "?report=true", json(file)).expect(200).json();

@@ -6,9 +6,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A script imports an export after each start. One of the ring's queues has been created again since the export. */
+@Tag("slow")
 class RepeatedImportTest extends BrokerScene {
     private static final String IF_CHANGED = "definitions?skip_if_unchanged=true";
 

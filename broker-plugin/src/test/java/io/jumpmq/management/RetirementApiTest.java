@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The queue {@code old} has one message, and retires from the ring {@code x}. */
+@Tag("slow")
 class RetirementApiTest {
     private static final String PATH = "rings/%2F/x/retirements";
     private static final String OLD = "{\"queues\": [\"old\"]}";

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests changes of an ordered ring that would move a key whose messages wait for longer than the ring does. The ring
  * {@code x} hashes the tenant, and its elastic queue {@code old} has all keys.
  */
+@Tag("slow")
 class RingDelaysTest {
     private static final String MOVE = "{\"weights\": {\"old\": 0, \"new\": 1}}";
     private static final int HOUR = 3_600_000;

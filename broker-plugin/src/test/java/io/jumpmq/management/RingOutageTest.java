@@ -22,12 +22,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A ring over three nodes, before and after n3 stops: q1 on n1 and q2 on n2 have weight 1, q3 on n3 has weight 2. */
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
+@Tag("slow")
 class RingOutageTest {
     private static final String RING = "rings/%2F/orders";
     private static final List<JumpMq> NODES = new ArrayList<>();

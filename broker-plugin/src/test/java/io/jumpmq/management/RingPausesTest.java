@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests ring changes that would move a paused key to another queue, which an operator must explicitly accept. The key
  * "customer" is paused in the elastic queue {@code old}, which has all keys of the unordered ring {@code x}.
  */
+@Tag("slow")
 class RingPausesTest {
     private static final String MOVE = "{\"weights\": {\"old\": 0, \"new\": 1}}";
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.app.CapturedLog;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Undone and pinned weights, as an operator sees them. The ring {@code x} has the queues a and b, with weight 1. */
+@Tag("slow")
 class RingPinsTest extends BrokerScene {
     @BeforeEach
     void declare() {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Previews of ring changes, the report on whether a ring's load is even, and {@code ring list} and {@code ring revert}.
  * The ring {@code x} has the queues a and b.
  */
+@Tag("slow")
 class RingPreviewsTest {
     private final JumpMq broker =
             JumpMq.builder().host("127.0.0.1").port(0).management(0).start();

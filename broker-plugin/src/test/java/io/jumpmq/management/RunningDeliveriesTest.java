@@ -16,11 +16,13 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator lists the unacknowledged deliveries of a queue, and sees the connections of its members. */
+@Tag("slow")
 class RunningDeliveriesTest extends KeyScenario {
     private static final String DELIVERIES = "queues/%2F/work/deliveries";
     private static final String MEMBERS = "queues/%2F/work/members";

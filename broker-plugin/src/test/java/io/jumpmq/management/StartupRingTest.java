@@ -7,9 +7,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.app.CapturedLog;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node starts with an export as {@code load_definitions}. Its ring {@code x} has the queues a, b and c. */
+@Tag("slow")
 class StartupRingTest extends BrokerScene {
     private static final String UNDONE = "weight_undone";
 

@@ -14,10 +14,12 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The statistics of the store and the event loops, which RabbitMQ lacks. */
+@Tag("slow")
 class StoreApiTest {
     private static final int BODY_BYTES = 10_000;
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator finds keys that fail and acts on them, while a consumer runs. */
+@Tag("slow")
 class StuckKeysTest extends KeyScenario {
     private static final String KEYS = "queues/%2F/work/keys/";
     private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true, "x-hash-header", "customer");
@@ -237,7 +238,6 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @CsvSource({"false, k", "true, k", "false, --stuck-keys --yes", "true, --stuck-keys --yes"})
-    @Tag("slow")
     void aSkipFailsIfItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys) throws Exception {
         if (exists) {
             declareFullTarget("x-max-length");

@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator lists, overrides, pauses and purges the tenants of an elastic queue. */
+@Tag("slow")
 class TenantOperationsTest extends KeyScenario {
     private static final String QUEUE = "queues/%2F/work";
     private static final String TENANTS = QUEUE + "/tenants";

@@ -6,9 +6,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.app.CapturedLog;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the broker reports about weights that binds undo. The ring {@code x} has the queues a, b and c, with weight 10. */
+@Tag("slow")
 class UndoneWeightTest extends BrokerScene {
     private static final String UNDONE = "weight_undone";
     private static final String RETURNS = "load_definitions binds these queues";

@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -100,6 +101,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
+    @Tag("slow")
     void aPreviewThatMovesKeysBetweenMillionsOfQueuePairsListsOnlyTheLargestFlows() {
         admin.put("rings/%2f/wide/weights", weights(0, QUEUES / 2, 1)).expect(200);
         Api.Answer preview = nobody.post("rings/%2f/wide/preview", weights(QUEUES / 2, QUEUES, 1));
@@ -122,6 +124,7 @@ class UserWithoutPermissionsTest {
     }
 
     @Test
+    @Tag("slow")
     void aListRequestWithTooManyColumnsOrSortKeysOrACostlyRegexIsRefused() {
         nobody.get("queues?columns=" + "a,".repeat(5_000)).expect(400);
         nobody.get("queues?sort=" + "a.".repeat(5_000)).expect(400);

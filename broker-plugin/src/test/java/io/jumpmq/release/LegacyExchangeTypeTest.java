@@ -25,6 +25,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * An exchange type that was compiled against the release at commit 755b374 works on the class path of an embedded
  * broker.
  */
+@Tag("slow")
 class LegacyExchangeTypeTest {
     private static final Path RELEASES = Path.of("src/test/resources/releases");
     private static final List<String> QUEUES = List.of("a", "b");

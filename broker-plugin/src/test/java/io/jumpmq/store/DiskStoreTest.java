@@ -55,9 +55,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The store with its threads, under a real queue on a real loop, on a disk that fills up, fails or is slow. */
+@Tag("slow")
 class DiskStoreTest {
     private static final long SEGMENT = 4L << 20;
     private static final int SIZE_OF_DAMAGED = 100_000;

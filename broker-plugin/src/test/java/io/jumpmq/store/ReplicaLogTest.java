@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -211,6 +212,7 @@ class ReplicaLogTest {
     }
 
     @Test
+    @Tag("slow")
     void everythingReportedAsSafeIsOnDiskDespiteCompactionAndAFullDisk() throws IOException {
         for (long seed = 0; seed < 6; seed++) {
             History history = new History(seed);

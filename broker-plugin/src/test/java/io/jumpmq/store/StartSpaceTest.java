@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A node that starts with some free space also starts with more. Its three directories share one file system. */
+@Tag("slow")
 class StartSpaceTest {
     private static final long SEGMENT = 64 << 20;
 

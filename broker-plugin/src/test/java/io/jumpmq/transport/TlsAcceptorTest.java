@@ -23,6 +23,7 @@ import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the acceptor with a client that uses Java's TLS and is connected in memory. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class TlsAcceptorTest {
     @TempDir
     private static Path directory;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -125,6 +126,7 @@ class OneBindingExchangesTest {
     }
 
     @Test
+    @Tag("slow")
     void aPluginWithTheSameNameKeepsItsRoutingUntilItIsRemoved() throws Exception {
         PluginJars jars = new PluginJars(directory);
         Path jar = PluginJars.jar(

@@ -29,6 +29,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares routing by headers with a naive model that checks every binding. */
@@ -85,6 +86,7 @@ class HeadersExchangeTest {
     private record Bound(BindingRecord binding, String match, Map<String, Value> wanted) {}
 
     @Test
+    @Tag("slow")
     void routingAgreesWithTheNaiveModel() {
         int found = 0;
         for (long seed = 0; seed < 1_000; seed++) {
@@ -236,6 +238,7 @@ class HeadersExchangeTest {
     }
 
     @Test
+    @Tag("slow")
     void aHundredTimesTheBindingsCostAtMostThreeTimesTheSteps() {
         for (String match : MATCHES) {
             assertIndexed(match, i -> Map.of("id", i));

@@ -15,11 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A body that several queues hold counts once, until the last of them lets go. */
+@Tag("slow")
 class SharedBodyTest {
     private static final int QUEUES = 40;
     private static final int BODY_BYTES = 200_000;

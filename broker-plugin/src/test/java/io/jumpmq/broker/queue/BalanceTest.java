@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests how the modes of {@code x-balance} spread an elastic queue's load over its consumers. {@link ElasticStoryTest}
  * checks that they keep each key in order.
  */
+@Tag("slow")
 class BalanceTest {
     private static Rules rules(Balance balance, int bucketPrefetch) {
         return Rules.plain().elastic(new ElasticSettings(4096, null, null, bucketPrefetch, 0, 0, Map.of(), balance));

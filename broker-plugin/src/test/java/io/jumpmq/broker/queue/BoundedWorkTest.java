@@ -15,6 +15,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * get and probe take at most three times as many {@linkplain StepCounter steps}. A heap's logarithm stays well below that,
  * and a scan does not.
  */
+@Tag("slow")
 class BoundedWorkTest {
     private static final int GROWTH = 16;
     private static final int ALLOWED_GROWTH = 3;

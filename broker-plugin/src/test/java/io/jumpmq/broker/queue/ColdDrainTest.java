@@ -17,11 +17,13 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Drains a backlog from a disk that is slower than the consumers, through a page cache that holds a tenth of the log. */
+@Tag("slow")
 class ColdDrainTest {
     private static final long SEED = Long.getLong("seed", 1);
     private static final int MESSAGES = 40_000;

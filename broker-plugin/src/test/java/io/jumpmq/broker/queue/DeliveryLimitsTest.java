@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -347,6 +348,7 @@ class DeliveryLimitsTest {
         assertThat(answers).hasSize(3).containsOnly(Optional.of(Settlement.ACK));
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"50/s,0,6,20", "50/s,0,1,10", "2000/s,0,6,1", "2/m,0,6,20", ",2,6,20"})
     void aLimitIsNotLag(String rate, int maxUnacked, int consumers, long workMillis) {
@@ -365,6 +367,7 @@ class DeliveryLimitsTest {
         assertThat(test.queue.statistics().lagBytes()).isZero();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"50/s,0,100", "1/s,0,4000", ",10,100"})
     void consumersThatAreSlowerThanTheLimitStillLag(String rate, int maxUnacked, long workMillis) {

@@ -25,12 +25,14 @@ import java.util.SplittableRandom;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member that fails every message loses its buckets, while bad messages and a bad service move few or none. */
+@Tag("slow")
 class FailingMemberTest {
     private static final int BUCKETS = 256;
 

@@ -24,6 +24,7 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -154,6 +155,7 @@ class FatalTenantTest {
         return waiting.keySet().stream().filter(body -> body.startsWith("bad ")).count();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         "3, 100, 1000, true",
@@ -206,6 +208,7 @@ class FatalTenantTest {
      * A healthy message waits 5 s for its tenant's next trial, and as long again for each trial that a crash interrupts. That
      * happens by chance, so the test bounds the median of many runs, and no run may wait until the queue is behind.
      */
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"2, 1, 1", "4, 3, 1", "4, 3, 100"})
     void theRetriesOfFatalMessagesDoNotTakeAllTrialsOfTheirTenant(int fatalCount, int count, int handlers) {

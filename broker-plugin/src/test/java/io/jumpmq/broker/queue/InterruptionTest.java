@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -90,6 +91,7 @@ class InterruptionTest {
         return test.queue.statistics().snapshot(test.now).figures();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"true, 1", "true, 20", "true, 0", "false, 20"})
     void anOutageAndItsRecoveryMoveNoBucketSlowNoPublisherAndNeedNoConsumer(boolean probes, int prefetch) {

@@ -19,9 +19,11 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** After any sequence of operations, a queue's outputs and counts equal those of its model. */
+@Tag("slow")
 class MessageQueueModelTest {
     private static final int NATURES = 60;
     private static final int RUNS = 12;

@@ -19,12 +19,14 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An elastic queue whose keys all fail sends only probes, and counts no failure. */
+@Tag("slow")
 class OutageTest {
     private static final int MINUTE = 60_000;
 

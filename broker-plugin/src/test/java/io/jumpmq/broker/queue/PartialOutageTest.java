@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -103,6 +104,7 @@ class PartialOutageTest {
         return test.queue.statistics().elasticFigures().failures().outageSinceMillis() != Long.MAX_VALUE;
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"0.1, 500, false", "0.1, 500, true", "0.05, 0, false", "0.05, 0, true"})
     void theHealthyMessagesFlowWhileMostFail(double healthy, int badBacklog, boolean hasTenants) {
@@ -124,6 +126,7 @@ class PartialOutageTest {
         assertThat((double) doneWithin(3_000, fromMillis)).as("seed %d", SEED).isGreaterThanOrEqualTo(0.95 * good);
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"100, true", "200, false"})
     void quickFailuresDoNotHoldBackSlowSuccesses(int handlers, boolean hasTenants) {

@@ -21,12 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One tenant whose keys all fail has an outage of its own. The queue has one while no tenant succeeds. */
+@Tag("slow")
 class TenantOutageTest {
     private static final int MINUTE = 60_000;
     private static final Predicate<String> NONE = body -> false;

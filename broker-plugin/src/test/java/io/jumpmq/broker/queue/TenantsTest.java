@@ -159,6 +159,7 @@ class TenantsTest {
     }
 
     @Test
+    @Tag("slow")
     void aTenantWithMoreFailingKeysThanCanBeParkedStopsOnlyItself() {
         RetrySettings slow = new RetrySettings(RetrySettings.Type.ALL, 60_000, 60_000, RetrySettings.LINEAR, false);
         test = new QueueUnderTest(rules(TenantRules.DEFAULT, Map.of()).retry(slow), log);

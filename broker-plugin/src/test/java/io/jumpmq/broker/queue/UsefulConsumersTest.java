@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The number of needed consumers under limits that two consumers of five messages a second do not reach. */
@@ -37,6 +38,7 @@ class UsefulConsumersTest {
     }
 
     @Test
+    @Tag("slow")
     void theQueuesLimitsBoundIt() {
         assertThat(needed(elastic().limited("20/s", DeliveryLimits.UNLIMITED))).isEqualTo(5);
         assertThat(needed(elastic().limited(null, 4))).isEqualTo(4);
@@ -50,6 +52,7 @@ class UsefulConsumersTest {
     }
 
     @Test
+    @Tag("slow")
     void aTenantThatFailsOftenIsNamedAndAsksForNone() {
         assertThat(work(withTenants(Map.of()), 2).neededConsumers()).isEqualTo(2);
         assertThat(failingTenant()).isEqualTo("t");

@@ -17,6 +17,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,7 @@ class SavedCredentialsTest {
         assertThat(whoami()).isEqualTo("anna");
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @EnumSource
     void pemFilesLoad(Saved saved) throws IOException {

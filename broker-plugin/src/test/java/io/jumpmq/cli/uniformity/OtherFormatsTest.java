@@ -9,6 +9,7 @@ import io.jumpmq.cli.CommandLineRun;
 import java.io.OutputStream;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ class OtherFormatsTest {
         return converted;
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource(delimiter = '!', quoteCharacter = '`', textBlock = """
             a:b:3~süd:1                                          ! 0

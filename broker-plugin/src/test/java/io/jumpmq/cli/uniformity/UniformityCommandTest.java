@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,6 +170,7 @@ class UniformityCommandTest {
                 List.of("does not exist", "--keys", "GOOD", "--buckets", "2", "--svg", "MISSING/x.svg"));
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @MethodSource("badUse")
     void aUsageErrorPrintsOneLineAndExitsWithTwo(List<String> messageAndArguments) throws IOException {

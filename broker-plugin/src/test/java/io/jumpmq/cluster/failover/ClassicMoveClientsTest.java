@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Clients of a classic queue that moves. */
+@Tag("slow")
 class ClassicMoveClientsTest extends FailoverScenario {
     private void move(int to) {
         cluster.beginMove(Q, to);

@@ -16,6 +16,7 @@ import io.jumpmq.value.MessageProperties;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The leader's clock is two hours behind, and is corrected before or after the queue stores a time. Then the leader fails. */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
+@Tag("slow")
 class ClockStepTest extends FailoverScenario {
     private static final long ERROR_MILLIS = 2 * 3_600_000;
     private static final int MILLIS = 60_000;

@@ -16,11 +16,13 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a queue's deduplication ids survive crashes, failovers, catch-up and moves. */
+@Tag("slow")
 class DeduplicationFailoverTest extends FailoverScenario {
     private static final String WINDOW = "x-deduplication-window";
     private static final Map<String, Object> ARGUMENTS = Map.of(WINDOW, 3_600_000);

@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Members of an elastic queue keep their keys, and holders their buckets, while the queue changes its leader. */
+@Tag("slow")
 class ElasticFailoverTest extends FailoverScenario {
     private static final int KEYS = 60;
     private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true, "x-hash-header", "key");

@@ -11,6 +11,7 @@ import io.jumpmq.value.FieldTable;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Replays the frames with which AMQP 0-9-1 clients hand back their prefetched deliveries when they stop. Those must not
  * count as failed deliveries. The consumer's node holds a reject back briefly, to see whether a stop follows.
  */
+@Tag("slow")
 class OrderlyStopTest extends FailoverScenario {
     private static final String DEAD = "dead";
 

@@ -23,11 +23,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Delayed retries and paused keys across a change of leader. The consumer is on another node than the leader. */
+@Tag("slow")
 class RetryFailoverTest extends FailoverScenario {
     private static final Map<String, Object> RETRYING = Map.of(
             "x-elastic",

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that only a consumer's failure raises a message's delivery count. The consumers are on another node than the
  * queue's leader.
  */
+@Tag("slow")
 class ReturnedDeliveriesTest extends FailoverScenario {
     private static final String DEAD = "dead";
     private static final Map<String, Object> PLAIN = Map.of();

@@ -6,6 +6,7 @@ import io.jumpmq.simulation.Seeds;
 import io.jumpmq.testing.StepCounter;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ class CostlyInputTest {
     private static final int GROWTH = 8;
     private static final StepCounter COUNTER = new StepCounter("io.jumpmq");
 
+    @Tag("slow")
     @ParameterizedTest
     @EnumSource
     void theWorkIsNearLinear(CostlyInput.Kind kind) throws ReflectiveOperationException {
@@ -38,6 +40,7 @@ class CostlyInputTest {
     }
 
     @Test
+    @Tag("slow")
     void declarationsThatWaitForAllNodesCostNoMoreWhenTheyArePipelined() throws ReflectiveOperationException {
         assertThat(count("stepsOfAwaitedDeclarations", SMALL, true))
                 .isLessThan(2 * count("stepsOfAwaitedDeclarations", SMALL, false));

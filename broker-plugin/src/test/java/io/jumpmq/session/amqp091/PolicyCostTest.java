@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The policies of a virtual host share one limit for each name. */
+@Tag("slow")
 class PolicyCostTest {
     private static final String BACKTRACKING = "^(a+)+\\1[bc]$";
     private static final String COSTLY_NAME = "a".repeat(240);

@@ -11,9 +11,11 @@ import io.jumpmq.session.ConnectionSettings;
 import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Requests whose work is a product of two sizes run in slices, or are refused. */
+@Tag("slow")
 class RequestLimitsTest {
     private static final Map<String, Object> NONE = Map.of();
     private static final int EXCHANGES = 500;

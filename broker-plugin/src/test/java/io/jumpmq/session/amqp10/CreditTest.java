@@ -24,6 +24,7 @@ import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.Transfer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -253,6 +254,7 @@ class CreditTest {
     }
 
     @Test
+    @Tag("slow")
     void noLinkGetsDeliveriesBeyondItsCreditAndNoneStalls() throws Exception {
         for (long seed = 1; seed <= SEEDS; seed++) {
             try {

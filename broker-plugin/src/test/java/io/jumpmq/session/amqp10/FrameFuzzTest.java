@@ -27,12 +27,14 @@ import org.apache.qpid.proton.amqp.transport.End;
 import org.apache.qpid.proton.amqp.transport.Flow;
 import org.apache.qpid.proton.amqp.transport.Role;
 import org.apache.qpid.proton.amqp.transport.Transfer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Plays random, partly corrupted conversations. For any input, before or after the login, the answers must be valid and
  * well formed, no state may be left behind, and other clients must be unaffected.
  */
+@Tag("slow")
 class FrameFuzzTest {
     private static final int CONVERSATIONS = 3_000;
     private static final int PER_NODE = 100;

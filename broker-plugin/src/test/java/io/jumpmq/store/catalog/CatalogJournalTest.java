@@ -277,6 +277,7 @@ class CatalogJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void damageOtherThanATornWriteIsReported() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);
@@ -317,6 +318,7 @@ class CatalogJournalTest {
     }
 
     @Test
+    @Tag("slow")
     void aGrowingJournalReportsWhenASnapshotIsDue() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         Subject subject = new Subject(disk);

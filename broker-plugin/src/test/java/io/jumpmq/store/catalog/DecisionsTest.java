@@ -77,6 +77,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * be applied, both directly and after encoding. A refused command changes nothing, and the bindings always match the
  * rings.
  */
+@Tag("slow")
 class DecisionsTest {
     private static final List<String> LONG_NAMES =
             List.of("n".repeat(255), "n".repeat(256), "é".repeat(127), "é".repeat(128), "\ud800", "x\udc00", "𝄞", "");

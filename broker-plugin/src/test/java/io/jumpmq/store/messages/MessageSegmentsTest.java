@@ -394,6 +394,7 @@ public class MessageSegmentsTest {
         return disk.changes();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13})
     void aFlippedBitIsDetectedOrHarmless(long seed) throws IOException {

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks that {@code x-balance=auto} meets its latency and bucket movement targets, and produces the numbers in
  * docs/internals/balancing.md. Each number is the worst result over several seeds, and is written to {@code target/balance/}.
  */
+@Tag("slow")
 class AutoTargetsTest {
     private static final Path FOLDER = Path.of("target", "balance");
 
@@ -110,7 +111,6 @@ class AutoTargetsTest {
         IntStream.of(1, 20, 250).forEach(prefetch -> check(row, prefetch));
     }
 
-    @Tag("slow")
     @Test
     void autoBalancingHasLowerLatencyThanAFixedAssignment() throws IOException {
         Map<Case, String> labels =

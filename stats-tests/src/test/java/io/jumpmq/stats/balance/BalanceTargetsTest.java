@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -42,6 +43,7 @@ class BalanceTargetsTest {
         assertThat(value).as("%s, seed %d", what, seed).isLessThan(limit);
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"0.6,12", "0.8,12", "1.0,12", "1.2,12", "0.6,48", "0.8,48", "1.0,48", "1.2,48"})
     void theBusiestMembersLoadStaysWithinTenPercentOfTheBestPossible(double exponent, int members) {
@@ -83,6 +85,7 @@ class BalanceTargetsTest {
         }
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"12,1000", "48,1000", "12,10", "48,10"})
     void aBalancedQueueStopsMovingBuckets(int members, int perSecond) {

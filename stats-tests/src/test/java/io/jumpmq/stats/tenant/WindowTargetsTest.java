@@ -9,6 +9,7 @@ import io.jumpmq.stats.simulation.Figures;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what a delivery window costs and saves, and prints the figures in docs/internals/turns.md. */
@@ -26,6 +27,7 @@ class WindowTargetsTest {
     }
 
     @Test
+    @Tag("slow")
     void aThousandHandlersStartAtOnceWithAStatedConcurrency() throws IOException {
         TenantFleet fleet = concurrent(1, 1_000, JITTERED, 30_000);
         TenantTargetsTest.check(
@@ -44,6 +46,7 @@ class WindowTargetsTest {
     }
 
     @Test
+    @Tag("slow")
     void aWorkerThatHangsWithoutAPrefetchLimitHoldsFewMessages() throws IOException {
         TenantTargetsTest.check("hang", List.of(concurrent(3, 1, JITTERED, 20)), (fleet, seed, figures) -> {
             TenantSimulation run = new TenantSimulation(fleet, seed, Map.of());
