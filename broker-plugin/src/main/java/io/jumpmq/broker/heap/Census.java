@@ -15,8 +15,8 @@ public final class Census {
     /** The part of a queue's typical size that only its leader's node has. */
     private static final long LEADER_BYTES = 10_000;
 
-    /** What a node needs to take over a replicated queue, including the work of the election. */
-    private static final long TAKEOVER_BYTES = 16_000;
+    /** What a node needs to take over a replicated queue. It keeps half of that; the rest is for the work of the failover and of the return. */
+    private static final long TAKEOVER_BYTES = 28_000;
 
     /**
      * The objects of one kind in one virtual host.
@@ -65,7 +65,10 @@ public final class Census {
         typicalBytes += failoverBytes;
     }
 
-    /** Also adds up, for each other node, this node's share of the queues that would need a new leader without it. */
+    /**
+     * Also adds up, for each other node, the queues that this node may have to take over from it. That can be all that this node
+     * follows, because the other followers may lead more queues already, or be out of sync.
+     */
     private static long countLedElsewhere(VirtualHost vhost, NodeId self, Map<NodeId, Long> inherited) {
         long count = 0;
         for (QueueRecord queue : vhost.queues()) {
@@ -74,10 +77,7 @@ public final class Census {
                 count++;
                 ReplicaSet replicas = queue.replicas();
                 if (replicas != null && replicas.replicaOn(self) != null) {
-                    inherited.merge(
-                            leader,
-                            TAKEOVER_BYTES / Math.max(1, replicas.replicas().size() - 1),
-                            Long::sum);
+                    inherited.merge(leader, TAKEOVER_BYTES, Long::sum);
                 }
             }
         }
