@@ -126,7 +126,7 @@ final class GoodDayStory extends Story {
         Statement statement = dice.pick(Stream.of(Statement.values())
                 .filter(how -> how != Statement.CONSUMER_TIMEOUT || timeoutCounts)
                 .toList());
-        boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2) && row.fitsOneWorker();
+        boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2);
         SharedRing.Setting spread = spreads ? spreadDice.pick(List.of(SharedRing.Setting.values())) : null;
         ApplicationObjects objects =
                 new ApplicationObjects("app" + applications.size() + ".", row, queues, statement, spread);

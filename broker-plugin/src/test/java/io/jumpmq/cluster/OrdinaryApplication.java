@@ -138,11 +138,6 @@ final class OrdinaryApplication {
         return new OrdinaryApplication(name, expectedWait);
     }
 
-    /** Balance is optional, so only an application that does not depend on it may expect no row on a shared ring. */
-    boolean fitsOneWorker() {
-        return jobMillis * burst * ApplicationObjects.SHARDS < handlers * intervalMillis;
-    }
-
     boolean needsRing() {
         return subscribesToAllQueues || topology.hasFanouts() || topology == Topology.RING_THAT_IS_NOT_DURABLE;
     }

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -177,6 +178,23 @@ class SpreadConsumersTest {
         ring.run(460_000);
         assertThat(ring.shares()).containsOnly(1);
         assertThat(slow.done).isEqualTo(10);
+    }
+
+    /** The scene fails if a queue delivers while the first worker still holds one of its messages. */
+    @ParameterizedTest
+    @CsvSource({"300, 3000", "300, 60000", "4000, 500000"})
+    void aWorkerThatCancelsAndThenFinishesItsBufferKeepsTheOrder(int jobMillis, int runMillis) {
+        SpreadScene ring = new SpreadScene(6, true);
+        Worker stopping = ring.connect();
+        stopping.prefetch = 10;
+        stopping.jobMillis = jobMillis;
+        stopping.subscribe(ring.queues);
+        ring.run(runMillis);
+        Worker next = ring.start(1).get(0);
+        stopping.cancel();
+        ring.run(60L * jobMillis + 1_000);
+        assertThat(next.share()).isEqualTo(6);
+        assertThat(next.done).isPositive();
     }
 
     @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.

@@ -1,10 +1,10 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.stats.RingQueueStatus.HELD_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.delivery.RingShares;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.FeedingRing;
@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** One queue of a ring with {@code x-spread-consumers} passes from the consumer "old" to "new", which has a higher priority. */
@@ -67,7 +68,7 @@ class SpreadHandOverTest {
         test.channel.heard();
         test.publish("waiting");
         while (test.channel.events.isEmpty()) {
-            assertThat(test.now - since).isLessThan(60_000);
+            assertThat(test.now - since).isLessThan(700_000);
             pass(10);
         }
         return test.now - since;
@@ -244,7 +245,7 @@ class SpreadHandOverTest {
         List<Delivery> held = cancelOld("m".repeat(7).split(""));
         test.publish("waiting");
         for (Delivery delivery : held) {
-            pass(Consumers.SPREAD_CANCELLED_WAIT_MILLIS - 1);
+            pass(8_000);
             test.queue.reviewOnRing(feeding, test.now);
             assertThat(test.queue.statistics().ringStatus()).isNull();
             assertThat(test.channel.heard()).isEmpty();
@@ -257,7 +258,104 @@ class SpreadHandOverTest {
     void theSuccessorStopsWaitingForACancelledConsumerThatSettlesNothingMore() {
         test.acknowledge(cancelOld("a", "b").get(0));
 
-        assertThat(millisUntilDelivery()).isEqualTo(2 * Consumers.SPREAD_CANCELLED_WAIT_MILLIS);
+        assertThat(millisUntilDelivery()).isEqualTo(HELD_MILLIS);
+    }
+
+    @Test
+    void aCancelledConsumerGetsTwiceTheTimeThatItHasNeededAndTheLongWaitIsReported() {
+        FeedingRing feeding = new FeedingRing("ring", message -> new byte[0]);
+        List<Delivery> held = cancelOld("a", "b");
+        test.publish("waiting");
+        test.queue.reviewOnRing(feeding, test.now);
+        pass(HELD_MILLIS - 1_000);
+        test.acknowledge(held.get(0));
+
+        pass(2 * (HELD_MILLIS - 1_000) - 1);
+        test.queue.reviewOnRing(feeding, test.now);
+        assertThat(test.queue.statistics().ringStatus().late()).isNotNull();
+        assertThat(test.channel.heard()).isEmpty();
+        pass(1);
+        assertThat(test.channel.heard()).containsExactly("standby: waiting");
+    }
+
+    @Test
+    void theWaitForACancelledConsumerEndsWithTheWaitOfAnOrderedRing() {
+        test = spread(Rules.plain(), 20_000);
+        cancelOld("a");
+        assertThat(millisUntilDelivery()).isEqualTo(20_000);
+    }
+
+    @Test
+    void theSuccessorGoesOnAtOnceWhenACancelledConsumersChannelCloses() {
+        List<Delivery> held = cancelOld("a");
+        test.queue.remove(List.of(), held, test.now);
+        assertThat(test.channel.heard()).containsExactly("standby: a");
+    }
+
+    /** The old consumer acknowledges one delivery after each of these times. It then holds another, and a pause begins. */
+    private void pauseAfterJobs(long... jobMillis) {
+        add("old", false, 0, false);
+        for (long millis : jobMillis) {
+            Delivery job = deliver("job", "old: job");
+            pass(millis);
+            test.acknowledge(job);
+        }
+        deliver("held", "old: held");
+        add("new", false, 0, false);
+        pass(STEADY_MILLIS);
+    }
+
+    @Test
+    void aPauseWaitsTwiceAsLongAsTheConsumerHasRecentlyNeeded() {
+        pauseAfterJobs(20_000, 100);
+        assertThat(millisUntilDelivery()).isEqualTo(40_000);
+    }
+
+    @Test
+    void aConsumerWithLongJobsAndRoomForMoreHandsOverAtTheFirstAttempt() {
+        add("old", false, 20, false);
+        test.publish("a", "b", "c", "d");
+        List<Delivery> held = test.channel.taken();
+        pass(10_000);
+        test.acknowledge(held.get(0));
+        add("new", false, 0, false);
+        pass(STEADY_MILLIS);
+        test.channel.heard();
+        test.publish("waiting");
+        for (Delivery delivery : held.subList(1, 4)) {
+            pass(10_000);
+            test.acknowledge(delivery);
+        }
+        assertThat(test.channel.heard()).containsExactly("new: waiting");
+    }
+
+    @Test
+    void aLongJobIsForgottenAfterTenTimesItsLength() {
+        pauseAfterJobs(
+                LongStream.range(0, 102).map(i -> i == 0 ? 20_000 : 2_000).toArray());
+        assertThat(millisUntilDelivery()).isEqualTo(4_000);
+    }
+
+    @Test
+    void theLongestStallTakesTenMinutesAndATenthOfTheTime() {
+        pauseAfterJobs(3_600_000);
+        assertThat(millisUntilDelivery()).isEqualTo(600_000);
+        pass(6_000_000 - 10);
+        assertThat(millisUntilDelivery()).isZero();
+    }
+
+    @Test
+    void theTimeInWhichAConsumerCollectsABatchDoesNotLengthenAPause() {
+        add("old", false, 0, false);
+        for (int i = 0; i < 50; i++) {
+            pass(10_000);
+            test.publish("m");
+        }
+        test.channel.taken().forEach(test::acknowledge);
+        test.publish("held");
+        add("new", false, 0, false);
+        pass(STEADY_MILLIS);
+        assertThat(millisUntilDelivery()).isEqualTo(1_000);
     }
 
     /** The old consumer has cancelled, and holds the returned deliveries. */

@@ -137,6 +137,11 @@ final class SpreadScene {
             job.from.queue.acknowledge(job.delivery, now);
         }
 
+        /** Cancels its consumers, and goes on with its buffer. */
+        void cancel() {
+            subscriptions.forEach(subscription -> subscription.from.queue.remove(subscription.consumer, now));
+        }
+
         void crash() {
             workers.remove(this);
             for (Job subscription : subscriptions) {

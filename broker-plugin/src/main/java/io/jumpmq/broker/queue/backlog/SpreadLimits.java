@@ -4,7 +4,7 @@ package io.jumpmq.broker.queue.backlog;
  * The internal times and limits of {@code x-spread-consumers}. Like the other {@link Capacities}, they are not settings.
  *
  * @param steadyMillis how long a worker must stay, and the workers and the ring must be unchanged, before a hand-over
- * @param stallMillis how long a first hand-over waits for a consumer that settles nothing
+ * @param stallMillis how long a first hand-over waits at least for a consumer that settles nothing
  * @param pairs beyond this number of queues times workers, each queue chooses its worker without regard to the others
  * @param results for how many sets of workers a ring keeps its assignment
  */
@@ -21,7 +21,7 @@ public record SpreadLimits(long steadyMillis, long stallMillis, int pairs, int r
         return 2 * shortStayMillis();
     }
 
-    /** Failed hand-overs double the stall timeout up to this time. */
+    /** Failed hand-overs double {@link #stallMillis} up to this time. */
     public long lastStallMillis() {
         return 8 * stallMillis;
     }

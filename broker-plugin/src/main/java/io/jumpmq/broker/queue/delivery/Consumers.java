@@ -17,15 +17,9 @@ public final class Consumers implements OutageGate {
     /**
      * How long the successor of a cancelled single active consumer waits for that consumer's unsettled deliveries.
      * Clients usually cancel their consumers just before they close the channel, but one that keeps the channel open
-     * must not stop the queue.
+     * must not stop the queue. On a ring that spreads its consumers, the queue's {@link Patience} applies instead.
      */
     public static final long CANCELLED_WAIT_MILLIS = 1000;
-
-    /**
-     * The same wait on a ring that spreads its consumers, where workers often stop in order. It is repeated as long as the cancelled
-     * consumer settles a delivery in it, because a client such as Spring AMQP finishes its prefetched messages after it has cancelled.
-     */
-    public static final long SPREAD_CANCELLED_WAIT_MILLIS = 8000;
 
     private final DeliveryControl control;
 
@@ -50,8 +44,14 @@ public final class Consumers implements OutageGate {
     private Dispatcher dispatcher;
     private boolean prefersNewest;
 
-    /** @param unsettled the consumer's deliveries at the start of this wait */
-    private record Awaited(QueueConsumer consumer, int unsettled, long untilMillis) {}
+    /** @param patience null if the consumer's settlements do not extend the wait */
+    private record Awaited(QueueConsumer consumer, @Nullable Patience patience, long untilMillis) {
+        Awaited renewed(long nowMillis) {
+            return patience != null && patience.noteSettlements(nowMillis)
+                    ? new Awaited(consumer, patience, nowMillis + patience.afterCancelMillis())
+                    : this;
+        }
+    }
 
     public Consumers(boolean singleActive, Dispatcher dispatcher, DeliveryControl control) {
         this.singleActive = singleActive;
@@ -96,23 +96,19 @@ public final class Consumers implements OutageGate {
         for (QueueConsumer consumer : known) {
             draining.remove(consumer);
             if (consumer.unacknowledged() > 0 && (closing || (singleActive && consumer == active()))) {
-                await(consumer, closing ? QueueEntry.NEVER : nowMillis + cancelledWaitMillis());
+                awaited.add(closing ? new Awaited(consumer, null, QueueEntry.NEVER) : cancelled(consumer, nowMillis));
             }
         }
         dispatcher.remove(new ArrayList<>(known));
         return !known.isEmpty();
     }
 
-    private void await(QueueConsumer consumer, long untilMillis) {
-        awaited.add(new Awaited(consumer, consumer.unacknowledged(), untilMillis));
-    }
-
-    private long cancelledWaitMillis() {
-        return isSpread() ? SPREAD_CANCELLED_WAIT_MILLIS : CANCELLED_WAIT_MILLIS;
-    }
-
-    private boolean isSpread() {
-        return dispatcher instanceof SingleActiveDispatcher single && single.isSpread();
+    private Awaited cancelled(QueueConsumer active, long nowMillis) {
+        Patience patience = dispatcher instanceof SingleActiveDispatcher single ? single.patience(nowMillis) : null;
+        return new Awaited(
+                active,
+                patience,
+                nowMillis + (patience == null ? CANCELLED_WAIT_MILLIS : patience.afterCancelMillis()));
     }
 
     /** Removes all consumers, without waiting for their unsettled deliveries. */
@@ -144,6 +140,9 @@ public final class Consumers implements OutageGate {
 
     /** See {@link Dispatcher#prepareDeliveries}. */
     void prepareDeliveries(long nowMillis) {
+        if (!awaited.isEmpty()) {
+            awaited.replaceAll(left -> left.renewed(nowMillis));
+        }
         dispatcher.prepareDeliveries(nowMillis);
     }
 
@@ -204,17 +203,7 @@ public final class Consumers implements OutageGate {
 
     /** Stops waiting for cancelled consumers that have not settled their deliveries in time. */
     public void tick(long nowMillis) {
-        if (awaited.isEmpty()) {
-            return;
-        }
-        for (Awaited left : List.copyOf(awaited)) {
-            if (left.untilMillis <= nowMillis) {
-                awaited.remove(left);
-                if (isSpread() && left.consumer.unacknowledged() < left.unsettled) {
-                    await(left.consumer, nowMillis + cancelledWaitMillis());
-                }
-            }
-        }
+        awaited.removeIf(left -> left.untilMillis <= nowMillis);
     }
 
     /** The next time at which {@link #tick} or the dispatcher has work, or {@link Long#MAX_VALUE}. */
@@ -229,8 +218,8 @@ public final class Consumers implements OutageGate {
                 : QueueEntry.NEVER;
     }
 
-    void served(QueueConsumer consumer) {
-        dispatcher.served(consumer);
+    void served(QueueConsumer consumer, long nowMillis) {
+        dispatcher.served(consumer, nowMillis);
     }
 
     /** See {@link Dispatcher#resume}. */

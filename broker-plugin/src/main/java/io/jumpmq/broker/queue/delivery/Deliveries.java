@@ -114,7 +114,7 @@ public final class Deliveries implements Claimable {
         Delivery delivery = handOut(entry, consumer, consumer.noAck(), nowMillis);
         consumer.sent(delivery.message().footprint());
         memory.delivered(consumer);
-        consumers.served(consumer);
+        consumers.served(consumer, nowMillis);
         retries.delivered(consumer, entry, nowMillis);
         consumer.endpoint().deliver(consumer, delivery);
     }

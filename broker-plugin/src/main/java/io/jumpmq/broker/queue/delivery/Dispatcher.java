@@ -22,7 +22,7 @@ public interface Dispatcher {
     @Nullable QueueConsumer next(QueueEntry entry);
 
     /** The consumer got the message for which it was chosen. */
-    void served(QueueConsumer consumer);
+    void served(QueueConsumer consumer, long nowMillis);
 
     /**
      * Notes that a consumer may have capacity again. The consumer is null if the settled delivery counted against no

@@ -12,15 +12,15 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
  * <p>A pause costs nothing while no message waits, or while the consumer has no room for one. Otherwise the consumer has stalled if
  *
  * <ul>
- * <li>it settles nothing within the <i>stall timeout</i>. That doubles with each failed pause, and is at least twice the longest
- *     interval between the consumer's settlements in this pause, so long jobs are no stall; or
+ * <li>it settles nothing within the queue's {@link Patience}, whose lower limit doubles with each failed pause; or
  * <li>it takes much longer for all its deliveries than its rate before the pause predicts, as when it holds many for a countdown.
  * </ul>
  *
  * <p>The back-off is ten times the time that may have been lost, so a consumer that never settles all keeps nine tenths of its rate.
  */
 final class HandOver {
-    static final long MAX_BACK_OFF_MILLIS = 600_000;
+    /** Failed pauses double the back-off up to this time. */
+    private static final long MAX_DOUBLED_MILLIS = 600_000;
 
     /** The time that deliveries with automatic acknowledgement get to reach their client, also through another node. */
     static final long IN_FLIGHT_MILLIS = 50;
@@ -28,6 +28,7 @@ final class HandOver {
     private static final int BACK_OFF_FACTOR = 10;
 
     private final QueueConsumer consumer;
+    private final Patience patience;
     private final SpreadLimits limits;
     private long stallMillis;
     private long backOffMillis;
@@ -44,24 +45,20 @@ final class HandOver {
     // The present pause.
     private int outstanding;
     private long predictedMillis;
-    private long longestIntervalMillis;
     private boolean isMessageWaiting;
     private long waitingSinceMillis;
     private long stillSinceMillis;
 
-    HandOver(QueueConsumer consumer, SpreadLimits limits, long nowMillis) {
-        this.consumer = consumer;
+    HandOver(Patience patience, SpreadLimits limits, long nowMillis) {
+        this.consumer = patience.consumer;
+        this.patience = patience;
         this.limits = limits;
         this.stallMillis = limits.stallMillis();
         resume(nowMillis);
     }
 
-    /**
-     * Begins, continues or ends a pause, and returns whether another consumer may take over now.
-     *
-     * @param maxStallMillis a limit on the stall timeout
-     */
-    boolean advance(long maxStallMillis, long nowMillis) {
+    /** Begins, continues or ends a pause, and returns whether another consumer may take over now. */
+    boolean advance(long nowMillis) {
         if (!isPausing && nowMillis >= retryAtMillis) {
             pause(nowMillis);
         }
@@ -69,20 +66,19 @@ final class HandOver {
             return true;
         } else if (isPausing) {
             noteProgress(nowMillis);
-            if (nowMillis >= timeoutAtMillis(maxStallMillis)) {
-                backOff(maxStallMillis, nowMillis);
+            if (nowMillis >= timeoutAtMillis()) {
+                backOff(nowMillis);
             }
         }
         return false;
     }
 
     private void pause(long nowMillis) {
-        int settled = settledNow() - settledBefore;
+        int settled = patience.settledNow() - settledBefore;
         outstanding = outstandingNow();
         predictedMillis = settled > 0 && !consumer.noAck() ? (nowMillis - sinceMillis) * outstanding / settled : NEVER;
         isPausing = true;
         sinceMillis = nowMillis;
-        longestIntervalMillis = 0;
         isMessageWaiting = false;
         waitingSinceMillis = NEVER;
     }
@@ -93,28 +89,30 @@ final class HandOver {
             stillSinceMillis = nowMillis;
         }
         if (outstandingNow() < outstanding && isMessageWaiting) {
-            longestIntervalMillis = Math.max(longestIntervalMillis, nowMillis - stillSinceMillis);
             stillSinceMillis = nowMillis;
         }
         outstanding = outstandingNow();
     }
 
-    private long timeoutAtMillis(long maxStallMillis) {
+    private long timeoutAtMillis() {
         if (waitingSinceMillis == NEVER || !consumer.hasRoom()) {
             return NEVER;
         }
-        long overdueMillis = predictedMillis == NEVER ? NEVER : waitingSinceMillis + 2 * predictedMillis + stallMillis;
-        return Math.min(stalledAtMillis(maxStallMillis), overdueMillis);
+        long overdueMillis = predictedMillis == NEVER
+                ? NEVER
+                : waitingSinceMillis + 2 * predictedMillis + patience.inPauseMillis(stallMillis);
+        return Math.min(stalledAtMillis(), overdueMillis);
     }
 
-    private long stalledAtMillis(long maxStallMillis) {
-        return stillSinceMillis + Math.min(maxStallMillis, Math.max(stallMillis, 2 * longestIntervalMillis));
+    private long stalledAtMillis() {
+        return stillSinceMillis + patience.inPauseMillis(stallMillis);
     }
 
-    private void backOff(long maxStallMillis, long nowMillis) {
-        long lostMillis =
-                nowMillis - (nowMillis >= stalledAtMillis(maxStallMillis) ? stillSinceMillis : waitingSinceMillis);
-        backOffMillis = Math.min(MAX_BACK_OFF_MILLIS, Math.max(BACK_OFF_FACTOR * lostMillis, 2 * backOffMillis));
+    private void backOff(long nowMillis) {
+        long lostMillis = nowMillis - (nowMillis >= stalledAtMillis() ? stillSinceMillis : waitingSinceMillis);
+        backOffMillis = Math.max(
+                BACK_OFF_FACTOR * Math.min(Patience.MAX_MILLIS, lostMillis),
+                Math.min(MAX_DOUBLED_MILLIS, 2 * backOffMillis));
         retryAtMillis = nowMillis + backOffMillis;
         stallMillis = Math.min(limits.lastStallMillis(), 2 * stallMillis);
         resume(nowMillis);
@@ -130,7 +128,7 @@ final class HandOver {
     private void resume(long nowMillis) {
         isPausing = false;
         sinceMillis = nowMillis;
-        settledBefore = settledNow();
+        settledBefore = patience.settledNow();
     }
 
     /** Whether a message that is ready must wait. */
@@ -145,13 +143,13 @@ final class HandOver {
     }
 
     /** The next time at which {@link #advance} has work. */
-    long nextDeadline(long maxStallMillis) {
+    long nextDeadline() {
         if (!isPausing) {
             return Math.max(sinceMillis, retryAtMillis);
         } else if (isMessageWaiting && waitingSinceMillis == NEVER) {
             return sinceMillis; // The time of that message's arrival must be noted.
         }
-        return Math.min(timeoutAtMillis(maxStallMillis), outstanding == 0 ? inFlightUntilMillis() : NEVER);
+        return Math.min(timeoutAtMillis(), outstanding == 0 ? inFlightUntilMillis() : NEVER);
     }
 
     private long inFlightUntilMillis() {
@@ -161,9 +159,5 @@ final class HandOver {
     /** An automatic acknowledgement settles a delivery before its client has it, so the unwritten bytes count instead. */
     private int outstandingNow() {
         return consumer.noAck() ? consumer.bytesKnownUnwritten() : consumer.unacknowledged();
-    }
-
-    private int settledNow() {
-        return consumer.delivered() - consumer.unacknowledged();
     }
 }

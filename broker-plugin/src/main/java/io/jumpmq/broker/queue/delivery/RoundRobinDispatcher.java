@@ -51,7 +51,7 @@ public final class RoundRobinDispatcher implements Dispatcher {
     }
 
     @Override
-    public void served(QueueConsumer consumer) {
+    public void served(QueueConsumer consumer, long nowMillis) {
         turns.leave(consumer);
         turns.join(consumer);
     }

@@ -71,8 +71,10 @@ public final class SingleActiveDispatcher implements Dispatcher {
     }
 
     @Override
-    public void served(QueueConsumer consumer) {
-        // The active consumer stays active.
+    public void served(QueueConsumer consumer, long nowMillis) {
+        if (spreading != null) {
+            spreading.patienceWith(consumer, nowMillis).noteDelivery(nowMillis);
+        }
     }
 
     @Override
@@ -103,8 +105,9 @@ public final class SingleActiveDispatcher implements Dispatcher {
             // A consumer that has resumed with deliveries of an earlier leader stays active.
             active = active != null && active.unacknowledged() == 0 ? rule.chooseAtOnce(nowMillis) : active;
         }
-        if (active != null && challenger == null) {
-            active = rule.advance(active, nowMillis);
+        if (active != null) {
+            rule.patienceWith(active, nowMillis).noteSettlements(nowMillis);
+            active = challenger == null ? rule.advance(active, nowMillis) : active;
         }
     }
 
@@ -122,6 +125,11 @@ public final class SingleActiveDispatcher implements Dispatcher {
     /** Whether a ring chooses the active consumer. */
     boolean isSpread() {
         return spreading != null;
+    }
+
+    /** The patience with the active consumer; null unless a ring chooses it. */
+    @Nullable Patience patience(long nowMillis) {
+        return spreading == null || active == null ? null : spreading.patienceWith(active, nowMillis);
     }
 
     /** See {@link Consumers#isHandingOver}. */

@@ -308,7 +308,7 @@ public final class ElasticMembers implements Dispatcher {
     }
 
     @Override
-    public void served(QueueConsumer consumer) {
+    public void served(QueueConsumer consumer, long nowMillis) {
         if (usesPool()) {
             sendToEnd(consumer);
         }
