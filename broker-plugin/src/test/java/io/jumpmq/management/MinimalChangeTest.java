@@ -14,6 +14,7 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.testing.Timeouts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -245,6 +247,32 @@ class MinimalChangeTest {
         channel.basicConsume("b", true, new DefaultConsumer(channel));
         follow(refuse("drain x a --minimal --yes"));
         assertThat(weights()).isEqualTo("{b=100, c=100}");
+    }
+
+    /** The broker reports a hang only after 55 s. */
+    @Test
+    @Tag("sweep")
+    @Timeout(300)
+    void anOrderedRingRefusesToWaitForAConsumerThatHangs() throws Exception {
+        declare(Map.of("x-ordered", true), 100, 100, 100);
+        Channel hanging = connection.createChannel();
+        hanging.basicConsume("a", new DefaultConsumer(hanging));
+        channel.basicPublish("", "a", null, new byte[0]);
+        await().atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> api.get("problems").json().findValuesAsText("kind").contains("hanging"));
+
+        String refusal = refuse("drain x a --minimal --yes");
+        assertThat(refusal).contains("whose consumers hang: a.").endsWith("jumpmq ring check x");
+        assertThat(ring("check x").out()).contains("has not acknowledged", "127.0.0.1");
+        refuse("set x a=50 --minimal --yes");
+        api.post("rings/%2F/x/preview", "{\"weights\": {\"a\": 0}, \"minimal\": true}")
+                .expect(400);
+        succeed("preview x b=0 --minimal");
+
+        hanging.close();
+        channel.basicConsume("a", true, new DefaultConsumer(channel));
+        await().untilAsserted(() -> succeed("drain x a --minimal --yes"));
     }
 
     @Test

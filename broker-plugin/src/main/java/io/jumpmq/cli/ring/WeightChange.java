@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The weights that a command sets, and their plan. With {@code --minimal}, they differ from those that the user named. */
@@ -105,15 +106,16 @@ final class WeightChange {
     /**
      * Adds the description of the scaling to the change's forecast, if there is one.
      *
+     * @param hangs whether a destination's consumer hangs
      * @param pins the ring's pins after the change
      * @throws RefusedException if the scaled weights would stall an ordered ring
      */
-    MovedTraffic complete(MovedTraffic forecast, Map<String, Integer> pins) {
+    MovedTraffic complete(MovedTraffic forecast, Predicate<String> hangs, Map<String, Integer> pins) {
         if (minimal == null) {
             return forecast;
         }
         Forecast preview = forecast.forecast();
-        minimal.stall(preview).ifPresent(reason -> {
+        minimal.stall(preview, hangs).ifPresent(reason -> {
             throw new RefusedException(RingReport.printable(reason));
         });
         return forecast.with(new ScalingReport(

@@ -35,6 +35,9 @@ public final class MinimalChange<D> {
     /** A ring that is too small should be enlarged until its smallest weight is at least this. */
     private static final int RECOMMENDED_WEIGHT = 100;
 
+    private static final String ALL_WOULD_WAIT =
+            "the ring is ordered, so with --minimal all queues that gain keys would wait for these queues, ";
+
     /**
      * How messages and commands name a ring and its destinations.
      *
@@ -175,15 +178,31 @@ public final class MinimalChange<D> {
 
     /**
      * Why the change would stall an ordered ring, with the alternatives; empty if it would not.
+     *
+     * @param hangs whether the broker reports that a destination's consumer hangs
      */
-    public Optional<String> stall(Forecast forecast) {
+    public Optional<String> stall(Forecast forecast, Predicate<D> hangs) {
         Forecast.Wait wait = forecast.longestWait();
-        List<String> queues = wait == null ? List.of() : wait.withoutConsumers();
+        return wait == null
+                ? Optional.empty()
+                : stallWithoutConsumers(wait.withoutConsumers()).or(() -> stallByHangs(hangs));
+    }
+
+    /** A retirement is no alternative here, because it waits for the hanging deliveries too. */
+    private Optional<String> stallByHangs(Predicate<D> hangs) {
+        String queues = list(whoseWeightChanges(-1).filter(names.isQueue()).filter(hangs));
+        return queues.isEmpty()
+                ? Optional.empty()
+                : Optional.of(ALL_WOULD_WAIT + "whose consumers hang: " + queues
+                        + ". Repair or stop those consumers' processes, and then try again. This command names them: "
+                        + "jumpmq ring check " + names.ring());
+    }
+
+    private Optional<String> stallWithoutConsumers(List<String> queues) {
         if (queues.isEmpty()) {
             return Optional.empty();
         }
-        String reason = "the ring is ordered, so with --minimal all queues that gain keys would wait for these queues,"
-                + " which have a backlog and no consumer: " + RingWarnings.list(queues.stream());
+        String reason = ALL_WOULD_WAIT + "which have a backlog and no consumer: " + RingWarnings.list(queues.stream());
         return Optional.of(
                 queues.size() < present.size()
                         ? reason + ". Start their consumers, or retire them: "
