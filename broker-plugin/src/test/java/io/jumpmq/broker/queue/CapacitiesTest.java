@@ -170,6 +170,20 @@ class CapacitiesTest {
         assertThat(healthyMillis("keys in flight", "healthy")).isLessThan(ALONE_MILLIS + 1_000);
     }
 
+    /** With more pairs of a queue and a worker than the limit, the shares are even only on average, but they still come to rest. */
+    @Test
+    void beyondSpread() {
+        int workers = 10;
+        SpreadScene ring = new SpreadScene(100, LIMITS.spread().pairs() / workers + 1, true);
+        ring.start(workers);
+        ring.run(30_000);
+        assertThat(ring.shares()).allSatisfy(share -> assertThat(share).isBetween(3, 20));
+
+        List<Long> owners = ring.owners();
+        ring.run(30_000);
+        assertThat(ring.owners()).isEqualTo(owners);
+    }
+
     @Test
     void beyondLoadMessages() {
         IntStream.range(0, 20 * LIMITS.loadMessages()).forEach(i -> test.publish("t/hot" + i % 2 + "#" + i));

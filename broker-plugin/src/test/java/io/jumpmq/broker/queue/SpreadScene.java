@@ -33,8 +33,13 @@ final class SpreadScene {
     private long lastWorker;
 
     SpreadScene(int queueCount, boolean isSpread) {
+        this(queueCount, queueCount, isSpread);
+    }
+
+    /** Runs only the first queues of a larger ring. */
+    SpreadScene(int queueCount, int ringSize, boolean isSpread) {
         Map<String, Integer> weights = new LinkedHashMap<>();
-        IntStream.range(0, queueCount).forEach(i -> weights.put("q" + i, 1));
+        IntStream.range(0, ringSize).forEach(i -> weights.put("q" + i, 1));
         RingShares ring = new RingShares(weights, SpreadLimits.DEFAULT);
         for (int i = 0; i < queueCount; i++) {
             QueueUnderTest test = new QueueUnderTest(Rules.plain().singleActiveConsumer());
