@@ -55,7 +55,7 @@ public final class Benchmarks {
                 .map(line -> line.replaceAll(".*: |\\(R\\)|\\(TM\\)| Processor| CPU", ""))
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
-        boolean hasRabbitMq = part.hasTrials() || part == Part.SPREAD
+        boolean hasRabbitMq = (part.hasTrials() || part == Part.SPREAD)
                 ? Settings.products().stream().anyMatch(RabbitMq.class::isInstance)
                 : part.hasPeer();
         return String.format(
