@@ -30,6 +30,16 @@ class SpreadConsumersTest {
     }
 
     @Test
+    void workersThatStartBeforeTheMessagesShareThemWithoutAHandOver() {
+        List<Worker> workers = scene.start(4);
+        assertThat(scene.shares()).containsOnly(12);
+
+        scene.run(10_000);
+        assertThat(workers).allMatch(worker -> worker.done >= 499);
+        assertThat(scene.handOvers()).isZero();
+    }
+
+    @Test
     void severalConsumersOfOneConnectionAreOneWorker() {
         scene.connect().subscribe(scene.queues).subscribe(scene.queues).subscribe(scene.queues);
         scene.start(1);
@@ -174,6 +184,7 @@ class SpreadConsumersTest {
         slow.jobMillis = 90_000;
         slow.hasThreadPerQueue = true;
         slow.subscribe(ring.queues);
+        ring.run(10);
         ring.start(1).get(0).jobMillis = 90_000;
         ring.run(460_000);
         assertThat(ring.shares()).containsOnly(1);

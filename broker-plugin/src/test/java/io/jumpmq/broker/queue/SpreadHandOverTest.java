@@ -220,7 +220,8 @@ class SpreadHandOverTest {
 
     @Test
     void automaticallyAcknowledgedDeliveriesGetTimeToArrive() {
-        add("old", true, 0, false);
+        QueueConsumer old = add("old", true, 0, false);
+        test.queue.written(old, deliver("a", "old: a").message().footprint(), test.now);
         add("new", true, 0, false);
         pass(STEADY_MILLIS);
         assertThat(millisUntilDelivery()).isEqualTo(50);

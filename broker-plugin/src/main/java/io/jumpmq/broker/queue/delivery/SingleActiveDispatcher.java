@@ -104,6 +104,8 @@ public final class SingleActiveDispatcher implements Dispatcher {
             rule.restart(nowMillis);
             // A consumer that has resumed with deliveries of an earlier leader stays active.
             active = active != null && active.unacknowledged() == 0 ? rule.chooseAtOnce(nowMillis) : active;
+        } else if (haveConsumersChanged && active != null && active.delivered() == 0 && active.unacknowledged() == 0) {
+            active = rule.chooseAgain(active, nowMillis);
         }
         if (active != null) {
             rule.patienceWith(active, nowMillis).noteSettlements(nowMillis);
