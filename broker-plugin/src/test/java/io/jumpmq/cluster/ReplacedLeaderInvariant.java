@@ -70,7 +70,10 @@ final class ReplacedLeaderInvariant {
             }
         }
         // A leader's last deliveries arrive up to a tick after its node has learned of the successor.
-        replaced.values().removeIf(leader -> leader.seenMillis < nowMillis - ReplicatedCluster.TICK_MILLIS);
+        // One that has outlasted the limit has no clients left, so a new client's deliveries are not its own.
+        replaced.values()
+                .removeIf(leader -> leader.seenMillis
+                        < nowMillis - (leader.runMillis > LIMIT_MILLIS ? 0 : ReplicatedCluster.TICK_MILLIS));
     }
 
     private boolean isReplaced(ClusteredNode node, QueueRecord queue) {
