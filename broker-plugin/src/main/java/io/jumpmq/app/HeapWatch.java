@@ -95,11 +95,14 @@ final class HeapWatch implements AutoCloseable {
 
     private void look() {
         Sample now = sample();
+        HeapLevel before = guard.usage().level();
         if (estimate.isDue(now)) {
+            if (!before.isAtLeast(HeapLevel.FULL) && MemoryRelease.collectsConcurrently()) {
+                limitGrowth(now);
+            }
             now = measure();
             estimate.measured(now);
         }
-        HeapLevel before = guard.usage().level();
         HeapGuard.Usage usage = estimate.usage(now);
         guard.report(usage);
         if (!before.isAtLeast(usage.level())) {
@@ -112,6 +115,15 @@ final class HeapWatch implements AutoCloseable {
                     heapBytes >> 20);
         }
         guard.whenCreated(createdAtLook + heapBytes / LOOKS_PER_HEAP, () -> timer.runSoon(this::look));
+    }
+
+    /**
+     * A concurrent measurement takes seconds, in which a leak could fill the rest of the heap. So the heap counts as full until the
+     * result is known, if new objects have probably filled it.
+     */
+    private void limitGrowth(Sample now) {
+        HeapGuard.Usage full = new HeapGuard.Usage(HeapLevel.FULL, HeapLevel.FULL.bytes(heapBytes), heapBytes);
+        guard.whenCreated(createdAtLook + estimate.growthUntilFull(now), () -> guard.report(full));
     }
 
     private Sample sample() {

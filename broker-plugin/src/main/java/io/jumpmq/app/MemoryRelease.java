@@ -170,6 +170,11 @@ final class MemoryRelease {
         return areOn("UseSerialGC") ? Collector.SERIAL : Collector.OTHER;
     }
 
+    /** Whether the node keeps running during {@link #collectAll}. */
+    static boolean collectsConcurrently() {
+        return ownCollector() == Collector.CONCURRENT;
+    }
+
     private static boolean areOn(String... names) {
         return Stream.of(names).allMatch(name -> Boolean.parseBoolean(option(name)));
     }
@@ -229,7 +234,7 @@ final class MemoryRelease {
         } else {
             collect(option(MIN_FREE), "100");
         }
-        if (ownCollector() == Collector.CONCURRENT) {
+        if (collectsConcurrently()) {
             try {
                 compact(() -> 0);
             } catch (InterruptedException e) {

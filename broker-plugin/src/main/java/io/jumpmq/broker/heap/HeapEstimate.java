@@ -83,6 +83,15 @@ public final class HeapEstimate {
         return restedMillis >= (hasShrunk ? FIRST_REST_MILLIS : restMillis);
     }
 
+    /**
+     * The typical size of the further objects that would probably fill the heap. Garbage does not lower it. The typical sizes may be too
+     * large, so it always leaves room for slow growth.
+     */
+    public long growthUntilFull(Sample now) {
+        double leftBytes = HeapLevel.FULL.bytes(heapBytes) - believedBytes - scale * growthBytes(now);
+        return (long) (Math.max(2.0 * stepBytes, leftBytes) / scale);
+    }
+
     private long growthBytes(Sample now) {
         return now.typicalBytes - measured.typicalBytes + now.extraBytes - measured.extraBytes;
     }

@@ -51,6 +51,17 @@ class HeapEstimateTest {
     }
 
     @Test
+    void theGrowthUntilTheHeapIsFullCountsNewObjectsButNoGarbage() {
+        growTo(65);
+        assertThat(level).isEqualTo(HeapLevel.HIGH);
+
+        Sample withGarbage = new Sample(nowMillis, 95 * PERCENT, (typical + 4) * PERCENT, 0);
+        assertThat(estimate.growthUntilFull(withGarbage) / (double) PERCENT).isBetween(14.5, 15.5);
+        assertThat(estimate.growthUntilFull(new Sample(nowMillis, 95 * PERCENT, (typical + 30) * PERCENT, 0)))
+                .isEqualTo(2 * PERCENT);
+    }
+
+    @Test
     void aRoomyHeapIsNeverMeasured() {
         growTo(40);
         garbage = 20;
