@@ -8,7 +8,6 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.RingShares;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.FeedingRing;
-import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import java.util.List;
@@ -219,25 +218,16 @@ class SpreadHandOverTest {
     }
 
     @Test
-    void automaticallyAcknowledgedDeliveriesGetTimeToArrive() {
+    void aConsumerWithAutomaticAcknowledgementKeepsItsQueueUntilItLeaves() {
         QueueConsumer old = add("old", true, 0, false);
         test.queue.written(old, deliver("a", "old: a").message().footprint(), test.now);
         add("new", true, 0, false);
-        pass(STEADY_MILLIS);
-        assertThat(millisUntilDelivery()).isEqualTo(50);
-        assertThat(test.channel.heard()).containsExactly("new: waiting");
-    }
+        pass(60_000);
+        deliver("b", "old: b");
 
-    @Test
-    void automaticallyAcknowledgedDeliveriesMustBeWrittenFirst() {
-        QueueConsumer old = add("old", true, 0, false);
-        test.publish("x".repeat(QueuePort.WINDOW_BYTES / 2));
-        add("new", true, 0, false);
-        pass(STEADY_MILLIS + 500);
-        assertThat(test.queue.activeConsumer()).isSameAs(old);
-
-        test.queue.written(old, QueuePort.WINDOW_BYTES / 2, test.now);
-        assertThat(test.queue.activeConsumer().tag()).isEqualTo("new");
+        test.queue.remove(old, test.now);
+        deliver("c", "new: c");
+        assertThat(test.output.handOvers).isZero();
     }
 
     @Test

@@ -327,7 +327,7 @@ public final class QueueConsumer {
     }
 
     /** The bytes of its deliveries that the connection has not yet written; 0 if they are too few for it to report. */
-    public int bytesKnownUnwritten() {
+    private int bytesKnownUnwritten() {
         int inFlight = QueuePort.WINDOW_BYTES - windowBytes;
         return inFlight < REPORT_BYTES ? 0 : inFlight;
     }

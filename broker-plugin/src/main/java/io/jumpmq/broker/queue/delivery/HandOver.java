@@ -22,9 +22,6 @@ final class HandOver {
     /** Failed pauses double the back-off up to this time. */
     private static final long MAX_DOUBLED_MILLIS = 600_000;
 
-    /** The time that deliveries with automatic acknowledgement get to reach their client, also through another node. */
-    static final long IN_FLIGHT_MILLIS = 50;
-
     private static final int BACK_OFF_FACTOR = 10;
 
     private final QueueConsumer consumer;
@@ -62,7 +59,7 @@ final class HandOver {
         if (!isPausing && nowMillis >= retryAtMillis) {
             pause(nowMillis);
         }
-        if (outstandingNow() == 0 && (!consumer.noAck() || (isPausing && nowMillis >= inFlightUntilMillis()))) {
+        if (consumer.unacknowledged() == 0) {
             return true;
         } else if (isPausing) {
             noteProgress(nowMillis);
@@ -75,8 +72,8 @@ final class HandOver {
 
     private void pause(long nowMillis) {
         int settled = patience.settledNow() - settledBefore;
-        outstanding = outstandingNow();
-        predictedMillis = settled > 0 && !consumer.noAck() ? (nowMillis - sinceMillis) * outstanding / settled : NEVER;
+        outstanding = consumer.unacknowledged();
+        predictedMillis = settled > 0 ? (nowMillis - sinceMillis) * outstanding / settled : NEVER;
         isPausing = true;
         sinceMillis = nowMillis;
         isMessageWaiting = false;
@@ -88,10 +85,10 @@ final class HandOver {
             waitingSinceMillis = nowMillis;
             stillSinceMillis = nowMillis;
         }
-        if (outstandingNow() < outstanding && isMessageWaiting) {
+        if (consumer.unacknowledged() < outstanding && isMessageWaiting) {
             stillSinceMillis = nowMillis;
         }
-        outstanding = outstandingNow();
+        outstanding = consumer.unacknowledged();
     }
 
     private long timeoutAtMillis() {
@@ -149,15 +146,6 @@ final class HandOver {
         } else if (isMessageWaiting && waitingSinceMillis == NEVER) {
             return sinceMillis; // The time of that message's arrival must be noted.
         }
-        return Math.min(timeoutAtMillis(), outstanding == 0 ? inFlightUntilMillis() : NEVER);
-    }
-
-    private long inFlightUntilMillis() {
-        return sinceMillis + IN_FLIGHT_MILLIS;
-    }
-
-    /** An automatic acknowledgement settles a delivery before its client has it, so the unwritten bytes count instead. */
-    private int outstandingNow() {
-        return consumer.noAck() ? consumer.bytesKnownUnwritten() : consumer.unacknowledged();
+        return timeoutAtMillis();
     }
 }

@@ -43,7 +43,7 @@ final class SpreadAdvice {
         String finding = String.format(
                 Locale.ROOT,
                 "The worker '%s' has %,d of the %,d queues, while others stand by. The policy key %s spreads the queues over the workers."
-                        + " Each key stays in order only if the workers acknowledge each message after processing it.",
+                        + " The workers must acknowledge each message after processing it.",
                 busiest.name(),
                 busiest.activeQueues().size(),
                 queueCount,
