@@ -53,7 +53,6 @@ record QueueRecovery(
         Runnable finish = () -> {
             pause.restore(nowMillis);
             restoreKeys(ofKeys, KeyChange.position(settings, storage));
-            backOffs.restore();
             restore(recovered);
             then.run();
         };
@@ -88,6 +87,8 @@ record QueueRecovery(
         if (recovered.last() >= 0) {
             ready.recover(recovered);
         }
+        // A back-off may add a tenant, which displaces idle ones. Until now, all tenants have looked idle.
+        backOffs.restore();
         if (recovered.table() != null) {
             feed.restoreTable(recovered.table());
         }

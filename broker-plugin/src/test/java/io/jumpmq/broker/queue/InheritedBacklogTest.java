@@ -57,6 +57,27 @@ class InheritedBacklogTest {
     }
 
     @Test
+    void itCountsEachTenantsMessagesAlthoughABackOffAddsATenantToAFullTable() {
+        test = new TimedWorkers(rules(Balance.AUTO, true), new Capacities(1_000, 2, 2, 100, 100, 64, 32));
+        test.handler = job -> {
+            if (job.name.startsWith("unnumbered")) {
+                job.request(0, Verb.BACK_OFF, 3_600_000);
+            }
+        };
+        test.join(1, 3);
+        List.of("a/k", "b/k", "unnumbered/k").forEach(test::publish);
+        test.pass(1_000);
+        test.publish("a/more", 4);
+        test.publish("b/more", 4);
+
+        test.failOver();
+
+        assertThat(test.queue.statistics().tenants(3, List.of(), test.now).backlogs())
+                .filteredOn(tenant -> tenant.ready() == 5)
+                .hasSize(2);
+    }
+
+    @Test
     void itDoesNotKeepUpWhileALongJobKeepsTheBacklogWaiting() {
         test.publish("t/k", 50);
         test.failOver();
