@@ -33,12 +33,10 @@ final class HeapWatch implements AutoCloseable {
     /** The watch also looks whenever new objects have taken about this share of the heap. */
     private static final int LOOKS_PER_HEAP = 400;
 
-    /** A new queue grows by {@link #STATISTICS_BYTES} within this time, when its statistics are first sampled. */
-    private static final long NEW_QUEUE_MILLIS = 5_000;
+    /** A new object grows within this time, when its statistics are first sampled. */
+    private static final long NEW_OBJECT_MILLIS = 5_000;
 
-    private static final long STATISTICS_BYTES = 700;
-
-    private record QueueCount(long atMillis, long queues) {}
+    private record Counted(long atMillis, long statisticsBytes) {}
 
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
     private static final List<MemoryPoolMXBean> POOLS = ManagementFactory.getMemoryPoolMXBeans().stream()
@@ -57,7 +55,7 @@ final class HeapWatch implements AutoCloseable {
     private long collections;
 
     /** The results of the recent censuses, the oldest first. */
-    private final Deque<QueueCount> queueCounts = new ArrayDeque<>();
+    private final Deque<Counted> recentCounts = new ArrayDeque<>();
 
     // The values of HeapGuard.createdBytes at three events.
     private long createdAtCensus;
@@ -72,7 +70,7 @@ final class HeapWatch implements AutoCloseable {
         this.guard = node.broker().heap();
         this.messages = node.memory();
         this.census = guard.census();
-        queueCounts.add(new QueueCount(nowMillis(), 0));
+        recentCounts.add(new Counted(nowMillis(), 0));
     }
 
     /** Starts the watch. It returns when the guard knows the state of the heap, so call it before clients can connect. */
@@ -154,9 +152,9 @@ final class HeapWatch implements AutoCloseable {
 
     /** What the existing objects do not take yet, but may need without any further declaration. */
     private long expectedBytes() {
-        QueueCount earliest = queueCounts.peekFirst();
-        long newQueues = earliest == null ? 0 : Math.max(0, census.queues() - earliest.queues);
-        return census.failoverBytes() + newQueues * STATISTICS_BYTES;
+        Counted earliest = recentCounts.peekFirst();
+        long unsampledBytes = earliest == null ? 0 : Math.max(0, census.statisticsBytes() - earliest.statisticsBytes);
+        return census.failoverBytes() + unsampledBytes;
     }
 
     private void count() {
@@ -164,8 +162,8 @@ final class HeapWatch implements AutoCloseable {
         extraAtCensus = guard.extraBytes();
         census = guard.census();
         censusMillis = nowMillis();
-        queueCounts.removeIf(count -> count.atMillis < censusMillis - NEW_QUEUE_MILLIS);
-        queueCounts.add(new QueueCount(censusMillis, census.queues()));
+        recentCounts.removeIf(count -> count.atMillis < censusMillis - NEW_OBJECT_MILLIS);
+        recentCounts.add(new Counted(censusMillis, census.statisticsBytes()));
     }
 
     private Sample measure() {

@@ -28,7 +28,7 @@ public final class Census {
     public record Group(ObjectKind kind, String vhost, String user, long count, String example) {}
 
     private long typicalBytes;
-    private long queues;
+    private long statisticsBytes;
     private long failoverBytes;
     private @Nullable Group largest;
     private long largestBytes;
@@ -44,7 +44,6 @@ public final class Census {
             }
             int itsQueues = vhost.queues().size();
             long ledElsewhere = catalog.cluster().founded() == null ? 0 : countLedElsewhere(vhost, self, inherited);
-            queues += itsQueues;
             add(
                     new Group(ObjectKind.QUEUE, vhost.name(), "", itsQueues, ""),
                     itsQueues * ObjectKind.QUEUE.typicalBytes() - ledElsewhere * LEADER_BYTES);
@@ -92,6 +91,7 @@ public final class Census {
 
     private void add(Group group, long bytes) {
         typicalBytes += bytes;
+        statisticsBytes += group.count * group.kind.statisticsBytes();
         if (bytes > largestBytes) {
             secondBytes = largestBytes;
             second = largest;
@@ -108,8 +108,9 @@ public final class Census {
         return typicalBytes;
     }
 
-    public long queues() {
-        return queues;
+    /** What the objects' statistics take, once the node has sampled them. */
+    public long statisticsBytes() {
+        return statisticsBytes;
     }
 
     /** What this node would need in addition, if the node failed from which it would take over the most queues. */
