@@ -57,6 +57,7 @@ public record Seeds(long first, int count) {
                 story.run();
                 LogCheck.verify();
             } catch (IOException | RuntimeException | AssertionError e) {
+                addLoggedErrors(e);
                 failures.put(seed, new AssertionError("-Dseed=" + seed + ": " + story.report(), e));
             }
             total.addAll(story.counts);
@@ -69,6 +70,15 @@ public record Seeds(long first, int count) {
         }
         if (count > 1) {
             coverage.accept(total);
+        }
+    }
+
+    /** Otherwise the errors that a failed seed has logged would fail the next seed. */
+    private static void addLoggedErrors(Throwable failure) {
+        try {
+            LogCheck.verify();
+        } catch (AssertionError logged) {
+            failure.addSuppressed(logged);
         }
     }
 }

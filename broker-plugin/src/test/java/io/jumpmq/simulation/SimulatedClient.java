@@ -55,6 +55,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     private final ByteBuf out = Unpooled.buffer();
     private final FrameReader reader = new FrameReader(0);
     private boolean decoding;
+    private boolean isOpened;
     private boolean closed;
 
     // The method whose content is arriving. There is only one, because the broker never interleaves the content of two
@@ -182,9 +183,16 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
         }
     }
 
-    /** Lets the connection check its timeouts, as its transport does every second. */
+    /**
+     * Lets the connection check its timeouts, as its transport does every second. That begins after the handshake, which would
+     * otherwise time out if the node stalls, and this client cannot connect again.
+     */
     public void tick() {
-        node.execute(loop, () -> loop.run(() -> machine.onTick(loop.nowMillis())));
+        node.execute(loop, () -> {
+            if (isOpened) {
+                loop.run(() -> machine.onTick(loop.nowMillis()));
+            }
+        });
     }
 
     /** Makes the broker close the connection, as an operator can. */
@@ -234,7 +242,9 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     public void named(String clientName) {}
 
     @Override
-    public void opened(String user, String vhost) {}
+    public void opened(String user, String vhost) {
+        isOpened = true;
+    }
 
     @Override
     public void failed(String reason) {
