@@ -307,8 +307,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Deletes the queues that will end with this process, so that clients can declare them again on other nodes. Any
-     * thread may call it.
+     * Deletes the queues that will end with this process, so that clients can declare them again on other nodes. The only node
+     * leaves that to its next start, which notes their exchanges. Any thread may call it.
      *
      * @return completed when that is done or has failed; after a failure, the node's next start deletes them
      */
@@ -317,6 +317,7 @@ public final class ClusterNode {
         return log.onLoop(() -> {
             Catalog catalog = log.catalog();
             return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE
+                            || catalog.cluster().size() == 1
                             || Decisions.decide(catalog, stop).isEmpty()
                     ? CompletableFuture.completedFuture(null)
                     : log.commit(stop).exceptionally(failure -> {

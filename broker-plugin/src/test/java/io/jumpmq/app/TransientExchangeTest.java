@@ -116,6 +116,40 @@ class TransientExchangeTest {
     }
 
     @Test
+    void aProgramThatDeclaresItsTransientQueuesOnlyAfterA404DeclaresThemAgain() throws Exception {
+        declareIfMissing(restart());
+
+        declareIfMissing(restart());
+
+        assertThat(arriving(connection.createChannel(), "ring")).isEqualTo(20);
+        connection.createChannel().exchangeDeclarePassive("ring");
+    }
+
+    private void declareIfMissing(Channel probe) throws Exception {
+        assertThatThrownBy(() -> probe.exchangeDeclarePassive("ring"))
+                .rootCause()
+                .hasMessageContaining("NOT_FOUND - no exchange 'ring' in vhost '/'");
+        Channel channel = connection.createChannel();
+        channel.exchangeDeclare("ring", RING);
+        for (String queue : QUEUES) {
+            channel.queueDeclare(queue, queue.equals("a"), false, false, null);
+            channel.queueBind(queue, "ring", "1");
+        }
+    }
+
+    @Test
+    void aPassiveDeclarationFindsAnExchangeThatHasLostOnlyQueuesThatEndWithTheirClient() throws Exception {
+        startWithRing(Map.of());
+        Channel before = connection.createChannel();
+        before.queueBind(before.queueDeclare("tap", false, false, true, null).getQueue(), "ring", "1");
+
+        Channel channel = restart();
+        channel.exchangeDeclarePassive("ring");
+
+        assertThat(arriving(channel, "ring")).isEqualTo(20);
+    }
+
+    @Test
     void aClientThatHasAlwaysOmittedArgumentsKeepsThem() throws Exception {
         String digest = startWithRing(Map.of("hash-header", "customer", "x-ordered", true));
         Channel channel = connection.createChannel();

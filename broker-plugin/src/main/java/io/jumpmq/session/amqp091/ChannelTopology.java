@@ -359,7 +359,17 @@ final class ChannelTopology {
         String name = stripped(declare.exchange());
         requireNotDefault(name);
         if (declare.passive()) {
-            connection.vhost().requireExchange(name);
+            if (connection
+                    .context()
+                    .broker()
+                    .commands()
+                    .hasLostQueues(connection.vhost().requireExchange(name))) {
+                throw new AmqpException(
+                        ReplyCode.NOT_FOUND,
+                        "no exchange '" + name + "' in vhost '"
+                                + connection.vhost().name()
+                                + "' has been declared since the node restarted; declare it and its transient queues again");
+            }
             channel.answer(declare.nowait() ? null : new Method.ExchangeDeclareOk());
             return;
         }
