@@ -27,7 +27,7 @@
 #
 #   RABBITMQ_HOME      the directory that holds RabbitMQ's sbin and plugins; its Erlang must be first in PATH
 #   JUMPMQ             the launcher to measure (default: this checkout's)
-#   BASELINE           another launcher for single, tls and large, whose comparison is printed, not published;
+#   BASELINE           another launcher for the parts beside RabbitMQ, whose comparison is printed, not published;
 #                      for failover and restart, it replaces RabbitMQ
 #   ROUNDS             default 5
 #   WARM_UP            the seconds of a broker's first load (default 60)
@@ -38,7 +38,7 @@
 #   CLASSIC_QUEUES     likewise (default 50000)
 #   IDLE               the seconds for which those queues stay idle (default 30)
 #   CONNECTIONS        the sizes of connections (default "1000 10000"); they stay idle for DURATION
-#   BROKERS            the brokers of spread, costly, queues and connections (default "RabbitMQ JumpMQ")
+#   BROKERS            the brokers of those parts, except failover and restart (default "RabbitMQ JumpMQ")
 #   LIMIT              the seconds that one step of costly, queues or connections may take (default 120)
 #   MINUTES            the length of soak (default 60)
 #   BASE               the first port to use (default 27200)

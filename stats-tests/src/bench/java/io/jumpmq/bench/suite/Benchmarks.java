@@ -55,9 +55,7 @@ public final class Benchmarks {
                 .map(line -> line.replaceAll(".*: |\\(R\\)|\\(TM\\)| Processor| CPU", ""))
                 .findFirst()
                 .orElse(System.getProperty("os.arch"));
-        boolean hasRabbitMq = (part.hasTrials() || part == Part.SPREAD)
-                ? Settings.products().stream().anyMatch(RabbitMq.class::isInstance)
-                : part.hasPeer();
+        boolean hasRabbitMq = part.hasPeer() && Settings.products().stream().anyMatch(RabbitMq.class::isInstance);
         return String.format(
                 "%s; %d cores of %s; JDK %s;%s %s.",
                 part.times(),

@@ -174,6 +174,18 @@ public final class Broker implements AutoCloseable {
         return nodes.stream().mapToLong(node -> node.cpu().toNanos()).sum() / 1e3;
     }
 
+    /** The processor time of the nodes' JIT compilers. It falls if one of their threads ends. */
+    double compilerMicros() throws IOException {
+        double micros = 0;
+        for (Node node : nodes) {
+            micros += node.cpuMicrosByThread().entrySet().stream()
+                    .filter(thread -> thread.getKey().contains("Compiler"))
+                    .mapToDouble(thread -> thread.getValue())
+                    .sum();
+        }
+        return micros;
+    }
+
     /** The resident memory of all nodes together, in megabytes. */
     double residentMegabytes() throws IOException {
         long kilobytes = 0;

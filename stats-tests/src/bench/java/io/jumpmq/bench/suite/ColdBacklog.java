@@ -17,7 +17,7 @@ final class ColdBacklog {
 
     static void measure(Recorder recorder) throws IOException, InterruptedException {
         int messages = 200_000 * Math.min(3, Settings.seconds());
-        List<Product> products = List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current());
+        List<Product> products = Settings.products();
         List<Titled> workloads = List.of(
                 new Titled("A plain quorum queue", broker -> run(broker, ONE_QUEUE, Replicas.QUORUM, messages)),
                 new Titled("In order per key", broker -> runInOrder(broker, messages)));

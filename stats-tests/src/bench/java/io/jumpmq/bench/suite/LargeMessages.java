@@ -32,7 +32,7 @@ final class LargeMessages {
     /** Compares one node with RabbitMQ. The slow consumer comes last, because it takes the most memory. */
     static void besideRabbitMq(Recorder recorder) throws IOException, InterruptedException {
         Contestant.compare(
-                SingleNode.products(),
+                Settings.products(),
                 Layout.SINGLE,
                 new Titled("Warm-up: 1 MiB", Workload.first(PERF_TEST, 1, LOAD)),
                 List.of(

@@ -65,10 +65,6 @@ enum Part {
      * Whether this part starts a new broker for each measurement (see {@link Trial}), instead of running loads on a
      * warmed-up one.
      */
-    boolean hasTrials() {
-        return this == QUEUES || this == CONNECTIONS;
-    }
-
     /** How long this part warms up and measures, for the sentence above its table. */
     String times() {
         return switch (this) {

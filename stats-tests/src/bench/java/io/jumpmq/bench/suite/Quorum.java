@@ -26,7 +26,7 @@ final class Quorum {
                 new Titled("Quorum, 100 a second, no consumer", load("-y 0 -r 50", MEDIAN_CONFIRM, P99_CONFIRM)),
                 new Titled("Quorum, no consumer", load("-y 0", CPU, RATE_IN)));
         Contestant.compare(
-                List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()),
+                Settings.products(),
                 Broker.Layout.CLUSTER,
                 new Titled("First minute: quorum, consumed", Quorum::warmUp),
                 workloads,

@@ -63,9 +63,10 @@ public final class Settings {
         return Duration.ofSeconds(count("LIMIT"));
     }
 
-    /** The brokers of the parts that can measure one alone: RabbitMQ, JumpMQ or both. */
+    /** The brokers that a comparison measures: RabbitMQ, JumpMQ or both, and the baseline if there is one. */
     static List<Product> products() {
-        return words("BROKERS").map(Settings::product).toList();
+        Stream<Product> baseline = baseline().map(launcher -> (Product) new JumpMq(JumpMq.BASELINE, launcher)).stream();
+        return Stream.concat(words("BROKERS").map(Settings::product), baseline).toList();
     }
 
     private static Product product(String name) {

@@ -12,7 +12,6 @@ import static io.jumpmq.bench.suite.Workload.steady;
 import io.jumpmq.bench.report.Figure;
 import io.jumpmq.bench.suite.Workload.Titled;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -67,7 +66,7 @@ final class SingleNode {
 
     static void plain(Recorder recorder) throws IOException, InterruptedException {
         Titled warmUp = new Titled("First minute: ring, persistent, batched", SingleNode::warmUp);
-        Contestant.compare(products(), Broker.Layout.SINGLE, warmUp, workloads(recorder), recorder);
+        Contestant.compare(Settings.products(), Broker.Layout.SINGLE, warmUp, workloads(recorder), recorder);
     }
 
     /**
@@ -88,16 +87,10 @@ final class SingleNode {
      */
     static void tls(Recorder recorder) throws IOException, InterruptedException {
         Contestant.compare(
-                products(),
+                Settings.products(),
                 Broker.Layout.SINGLE_WITH_TLS,
                 new Titled("First minute: TLS", Workload.first(PERF_TEST, 1, TLS)),
                 List.of(new Titled("TLS, transient, confirmed", steady(PERF_TEST, 1, TLS, 1, CPU, RATE))),
                 recorder);
-    }
-
-    static List<Product> products() {
-        List<Product> products = new ArrayList<>(List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()));
-        Settings.baseline().ifPresent(launcher -> products.add(new JumpMq(JumpMq.BASELINE, launcher)));
-        return products;
     }
 }

@@ -17,6 +17,9 @@ import java.util.concurrent.TimeoutException;
  * measurements are kept.
  */
 final class Trial {
+    /** Compilation has ended once it takes less than this part of a core. */
+    private static final double COMPILING_CORES = 0.002;
+
     final Broker broker;
     private final Round round;
     private final Map<Figure, Double> figures = new EnumMap<>(Figure.class);
@@ -110,13 +113,22 @@ final class Trial {
         }
     }
 
-    /** Leaves the broker idle. Records its CPU in the last third of that time, and its memory at the end. */
+    /**
+     * Leaves the broker idle. Records its CPU in the last third of that time, and its memory at the end. That third is repeated
+     * while the JIT compilers still work. If they outlast the limit of a step, no CPU is recorded.
+     */
     void idle(Duration duration) throws IOException, InterruptedException {
         long measuredMillis = duration.toMillis() / 3;
         Thread.sleep(duration.toMillis() - measuredMillis);
-        double before = broker.cpuMicros();
-        Thread.sleep(measuredMillis);
-        put(Figure.IDLE_CPU, (broker.cpuMicros() - before) / 1e3 / measuredMillis);
+        for (long waited = 0; waited <= Settings.stepLimit().toMillis(); waited += measuredMillis) {
+            double before = broker.cpuMicros();
+            double compiledBefore = broker.compilerMicros();
+            Thread.sleep(measuredMillis);
+            if (Math.abs(broker.compilerMicros() - compiledBefore) / 1e3 / measuredMillis < COMPILING_CORES) {
+                put(Figure.IDLE_CPU, (broker.cpuMicros() - before) / 1e3 / measuredMillis);
+                break;
+            }
+        }
         put(Figure.RESIDENT, broker.residentMegabytes());
     }
 }

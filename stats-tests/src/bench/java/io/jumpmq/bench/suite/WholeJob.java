@@ -18,12 +18,7 @@ final class WholeJob {
                 .map(situation -> new Titled(
                         situation.title, broker -> run(broker, design(broker), situation, Settings.seconds())))
                 .toList();
-        Contestant.compare(
-                List.of(new RabbitMq(Settings.rabbitMq()), JumpMq.current()),
-                Broker.Layout.CLUSTER,
-                warmUp(WholeJob::design),
-                workloads,
-                recorder);
+        Contestant.compare(Settings.products(), Broker.Layout.CLUSTER, warmUp(WholeJob::design), workloads, recorder);
     }
 
     /** The first load of a new broker, which also declares what the broker's design needs. */
