@@ -69,7 +69,7 @@ final class Patience {
         return consumer.delivered() - consumer.unacknowledged();
     }
 
-    /** The wait in a {@link HandOver}. A consumer that needs more messages before it acknowledges must not run into a timeout. */
+    /** The wait in a {@link HandOverPause}. A consumer that needs more messages before it acknowledges must not run into a timeout. */
     long inPauseMillis(long leastMillis) {
         return between(leastMillis, 1 + timeoutMillis.getAsLong() / TIMEOUT_DIVISOR);
     }

@@ -18,7 +18,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
  *
  * <p>The back-off is ten times the time that may have been lost, so a consumer that never settles all keeps nine tenths of its rate.
  */
-final class HandOver {
+final class HandOverPause {
     /** Failed pauses double the back-off up to this time. */
     private static final long MAX_DOUBLED_MILLIS = 600_000;
 
@@ -46,7 +46,7 @@ final class HandOver {
     private long waitingSinceMillis;
     private long stillSinceMillis;
 
-    HandOver(Patience patience, SpreadLimits limits, long nowMillis) {
+    HandOverPause(Patience patience, SpreadLimits limits, long nowMillis) {
         this.consumer = patience.consumer;
         this.patience = patience;
         this.limits = limits;
