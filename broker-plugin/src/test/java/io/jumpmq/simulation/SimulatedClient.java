@@ -231,9 +231,13 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     @Override
     public void read(boolean on) {}
 
+    /**
+     * Fails the test, with two exceptions. The broker's decision to close can cross with the client's own hang-up. And if
+     * the store has failed, clients that wait for the disk get an error instead.
+     */
     @Override
     public void close() {
-        if (!node.isBroken()) { // If the store has failed, clients that wait for the disk get an error instead.
+        if (!closed && !node.isBroken()) {
             throw new AssertionError("nothing here is a reason to close a connection");
         }
     }
