@@ -8,6 +8,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.jumpmq.simulation.Seeds;
 import io.jumpmq.testing.ExpectedLog;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -25,6 +26,7 @@ class HeapExhaustionIT extends DrillScenario {
     private static final String HEAP = "-Xmx96m";
     private static final String IDLE = "idle";
     private static final int BATCH = 50;
+    private static final int CONSUMING_CHANNELS = 300;
 
     private static final String SHOVELS = """
             {"global_parameters": [{"name": "note", "value": 1}],
@@ -53,8 +55,8 @@ class HeapExhaustionIT extends DrillScenario {
         }
     }
 
+    private final List<Channel> consuming = new ArrayList<>();
     private Connection leaking;
-    private Channel spare;
 
     static LongStream seeds() {
         return Seeds.from(1, Leak.values().length - 1).stream();
@@ -113,11 +115,12 @@ class HeapExhaustionIT extends DrillScenario {
                 }
             }
             case CONSUMERS -> {
-                // A refusal ends the consumers of its channel, so these are spread over many.
-                if (spare == null || random.nextInt(200) == 0) {
-                    spare = leaking.createChannel();
+                // A refused consumer ends the others of its channel, so these are spread over many. A refused channel
+                // would end the whole connection, so all channels are opened first.
+                while (consuming.size() < CONSUMING_CHANNELS) {
+                    consuming.add(leaking.createChannel());
                 }
-                spare.basicConsume(IDLE, (tag, message) -> {}, tag -> {});
+                consuming.get(random.nextInt(CONSUMING_CHANNELS)).basicConsume(IDLE, (tag, message) -> {}, tag -> {});
             }
             case CHANNELS -> {
                 if (leaking.createChannel().getChannelNumber() == 500) {
