@@ -20,6 +20,8 @@ final class Trial {
     /** Compilation has ended once it takes less than this part of a core. */
     private static final double COMPILING_CORES = 0.002;
 
+    private static final Duration LONGEST_COMPILATION = Duration.ofMinutes(10);
+
     final Broker broker;
     private final Round round;
     private final Map<Figure, Double> figures = new EnumMap<>(Figure.class);
@@ -115,12 +117,12 @@ final class Trial {
 
     /**
      * Leaves the broker idle. Records its CPU in the last third of that time, and its memory at the end. That third is repeated
-     * while the JIT compilers still work. If they outlast the limit of a step, no CPU is recorded.
+     * while the JIT compilers still work. If they outlast {@link #LONGEST_COMPILATION}, no CPU is recorded.
      */
     void idle(Duration duration) throws IOException, InterruptedException {
         long measuredMillis = duration.toMillis() / 3;
         Thread.sleep(duration.toMillis() - measuredMillis);
-        for (long waited = 0; waited <= Settings.stepLimit().toMillis(); waited += measuredMillis) {
+        for (long waited = 0; waited <= LONGEST_COMPILATION.toMillis(); waited += measuredMillis) {
             double before = broker.cpuMicros();
             double compiledBefore = broker.compilerMicros();
             Thread.sleep(measuredMillis);
