@@ -76,7 +76,8 @@ final class WatchedJob {
 
     private void lasted(long millis) {
         heldMillis = millis;
-        longestMillis = Math.max(longestMillis, millis + (deliveries >= REPEATED ? earlierMillis : 0));
+        boolean addsUp = deliveries >= REPEATED && millis > 0; // A delivery that one review has seen may end at once.
+        longestMillis = Math.max(longestMillis, millis + (addsUp ? earlierMillis : 0));
         longestRedeliveryMillis = Math.max(longestRedeliveryMillis, isRedelivery ? millis : 0);
     }
 

@@ -168,6 +168,19 @@ class RingQueueMeterTest {
     }
 
     @Test
+    void aJobThatWasInterruptedTwiceHangsOnlyIfItsThirdDeliveryLasts() {
+        q.consume("c", 1);
+        q.publish("a");
+        for (int i = 0; i < 2; i++) {
+            after(30);
+            q.restart("c");
+        }
+
+        assertThat(hangAfter(0)).isNull();
+        assertThat(hangAfter(1).deliveries()).isEqualTo(3);
+    }
+
+    @Test
     void aMessageThatFailsQuicklyDoesNotHang() {
         q.consume("c", 1);
         q.publish("a");
