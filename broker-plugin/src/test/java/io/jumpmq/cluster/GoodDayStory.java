@@ -121,12 +121,14 @@ final class GoodDayStory extends Story {
         Queues queues = dice.pick(Stream.of(Queues.values())
                 .filter(kind -> kind.isRing || !row.needsRing())
                 .toList());
-        // A dead-letter queue is on no ring, so its consumer timeout states nothing.
-        boolean timeoutCounts = queues.isPlainRing() && row.topology != Topology.DEAD_LETTER_QUEUE;
+        // A queue that gets only dead letters is on no ring, so its consumer timeout states nothing.
+        boolean timeoutCounts = queues.isPlainRing()
+                && row.topology != Topology.DEAD_LETTER_QUEUE
+                && row.topology != Topology.WAIT_QUEUES;
         Statement statement = dice.pick(Stream.of(Statement.values())
                 .filter(how -> how != Statement.CONSUMER_TIMEOUT || timeoutCounts)
                 .toList());
-        boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2);
+        boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2) && row.canServeAllQueues();
         SharedRing.Setting spread = spreads ? spreadDice.pick(List.of(SharedRing.Setting.values())) : null;
         ApplicationObjects objects =
                 new ApplicationObjects("app" + applications.size() + ".", row, queues, statement, spread);

@@ -142,6 +142,11 @@ final class OrdinaryApplication {
         return subscribesToAllQueues || topology.hasFanouts() || topology == Topology.RING_THAT_IS_NOT_DURABLE;
     }
 
+    /** Whether one worker finishes a job of each of a ring's queues within the default consumer timeout. */
+    boolean canServeAllQueues() {
+        return ApplicationObjects.SHARDS * jobMillis < ofMinutes(30).toMillis();
+    }
+
     private OrdinaryApplication getsMessages(int count, Duration interval) {
         burst = count;
         intervalMillis = interval.toMillis();

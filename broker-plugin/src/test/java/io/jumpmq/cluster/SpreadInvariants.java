@@ -276,7 +276,8 @@ final class SpreadInvariants {
         queues.forEach((name, queue) -> {
             if (!isDue
                     || !ledger.waitsIn(name, ringWaitMillis)
-                    || workers.stream().noneMatch(worker -> worker.isSubscribedTo(name))) {
+                    || workers.stream().noneMatch(worker -> worker.isSubscribedTo(name))
+                    || isStillSubscribing(queue.active)) {
                 queue.pausedMillis = nowMillis;
                 queue.idleMillis = nowMillis;
             } else if (workers.stream()
@@ -291,6 +292,11 @@ final class SpreadInvariants {
                         name + " has waited for " + queue.active + " since " + queue.pausedMillis + " ms");
             }
         });
+    }
+
+    /** A connection's acknowledgements wait behind its subscriptions, each of which may need another node. */
+    private static boolean isStillSubscribing(@Nullable SharingWorker worker) {
+        return worker != null && worker.isOpen() && !worker.hasAllSubscriptions() && worker.peer.isWaiting();
     }
 
     /**
