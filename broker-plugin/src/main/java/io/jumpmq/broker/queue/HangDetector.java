@@ -40,6 +40,7 @@ sealed interface HangDetector permits ElasticHangs, PlainHangs {
                     arePassed,
                     again,
                     failing.crashingKeys(),
+                    failing.crashesAgain(),
                     failing.parkedKeys(),
                     failing.pausedKeys(),
                     failing.postponedKeys(),

@@ -215,15 +215,15 @@ class KeyPauseTest {
         test.pass(10);
         pause("b");
         assertThat(test.queue.keys().figures())
-                .isEqualTo(new StuckFigures(2, 0, false, null, 0, 2, 2, 0, 0, 0, startMillis));
+                .isEqualTo(new StuckFigures(2, 0, false, null, 0, false, 2, 2, 0, 0, 0, startMillis));
 
         resume("a");
         assertThat(test.queue.keys().figures())
-                .isEqualTo(new StuckFigures(1, 0, false, null, 0, 1, 1, 0, 0, 0, startMillis + 10));
+                .isEqualTo(new StuckFigures(1, 0, false, null, 0, false, 1, 1, 0, 0, 0, startMillis + 10));
 
         resume("b");
         assertThat(test.queue.keys().figures())
-                .isEqualTo(new StuckFigures(0, 0, false, null, 0, 0, 0, 0, 0, 0, Long.MAX_VALUE));
+                .isEqualTo(new StuckFigures(0, 0, false, null, 0, false, 0, 0, 0, 0, 0, Long.MAX_VALUE));
     }
 
     @Test

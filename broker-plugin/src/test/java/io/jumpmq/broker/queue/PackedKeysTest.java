@@ -64,7 +64,7 @@ class PackedKeysTest {
         test.queue.pageOut(0);
         assertThat(test.queue.statistics().footprint()).isZero();
         assertThat(test.output.keyBytes).isLessThan(8 << 10);
-        assertThat(figures()).isEqualTo(new StuckFigures(0, 0, false, null, 0, 0, 0, 0, 0, 0, Long.MAX_VALUE));
+        assertThat(figures()).isEqualTo(new StuckFigures(0, 0, false, null, 0, false, 0, 0, 0, 0, 0, Long.MAX_VALUE));
     }
 
     @ParameterizedTest

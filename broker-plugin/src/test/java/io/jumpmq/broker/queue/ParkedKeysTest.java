@@ -232,13 +232,13 @@ class ParkedKeysTest {
         assertThat(test.channel.deliveries).isEmpty();
         assertThat(test.queue.get(false, test.now)).isNull();
         assertThat(keys.figures())
-                .isEqualTo(new StuckFigures(10_001, 0, false, null, 0, 10_000, 0, 0, 10_000, 1, test.now));
+                .isEqualTo(new StuckFigures(10_001, 0, false, null, 0, false, 10_000, 0, 0, 10_000, 1, test.now));
         assertThat(keys.pause("other".getBytes(UTF_8), test.now)).isEqualTo(Outcome.TOO_MANY_KEYS);
 
         keys.find("bad7".getBytes(UTF_8), KeyOperations.ANY_POSITION, found -> keys.skip(found, test.now));
         assertThat(work(1, 0)).containsExactly(neighbour);
         assertThat(keys.figures())
-                .isEqualTo(new StuckFigures(10_000, 0, false, null, 0, 10_000, 0, 0, 10_000, 0, test.now));
+                .isEqualTo(new StuckFigures(10_000, 0, false, null, 0, false, 10_000, 0, 0, 10_000, 0, test.now));
     }
 
     @Test

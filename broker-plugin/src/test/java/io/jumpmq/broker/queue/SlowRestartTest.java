@@ -43,6 +43,20 @@ class SlowRestartTest {
     }
 
     @Test
+    void anExpectedWaitExcusesOneFailedTrialButNotTwo() {
+        long expectedMillis = 600_000;
+        assertThat(test.queue.keys().figures().areHarmless(expectedMillis, test.now))
+                .isTrue();
+
+        QueueConsumer worker = test.consume("c", 1);
+        test.pass(60_000);
+        test.queue.remove(List.of(worker), test.channel.taken(), test.now);
+
+        assertThat(test.queue.keys().figures().areHarmless(expectedMillis, test.now))
+                .isFalse();
+    }
+
+    @Test
     void theRestartedWorkerGetsTheOtherKeys() {
         test.publish(Letter.of("healthy").key("good"));
         test.pass(10_000);

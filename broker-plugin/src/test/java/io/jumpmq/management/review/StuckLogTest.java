@@ -22,7 +22,7 @@ class StuckLogTest {
         for (long now = 0; now < 7_200_000; now += 2_000) {
             log.report(
                     Stream.of(new StuckQueue(
-                            queue, new StuckFigures(3, 0, false, null, 0, 0, 0, 0, 0, 0, 0), now, false)),
+                            queue, new StuckFigures(3, 0, false, null, 0, false, 0, 0, 0, 0, 0, 0), now, false)),
                     now);
         }
 

@@ -465,6 +465,7 @@ final class KeyTable implements Suspects.Turns {
                 false,
                 null,
                 crashing.size(),
+                crashing.stream().anyMatch(state -> state.deliveryCount > 1),
                 parked.keys(),
                 pausedKeys,
                 notDue.size() + states.packed().postponed(),

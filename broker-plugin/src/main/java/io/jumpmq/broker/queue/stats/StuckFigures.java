@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *     and the user has stated no wait that they exceed
  * @param hangsAgain the oldest overdue delivery whose message is redelivered and to blame for the hang; null if none is
  * @param crashingKeys those of them whose last attempt was a trial in which the consumer went away
+ * @param crashesAgain whether the message of one of those had failed before
  * @param parkedKeys the keys that wait for a retry, a postponed message or an operator while other keys pass them
  * @param postponedKeys the keys whose message a worker has postponed. They are not stuck
  * @param parkedMessages the ready messages that are known to belong to parked keys
@@ -24,6 +25,7 @@ public record StuckFigures(
         boolean areOverduePassed,
         @Nullable HungMessage hangsAgain,
         int crashingKeys,
+        boolean crashesAgain,
         int parkedKeys,
         int pausedKeys,
         int postponedKeys,
@@ -32,12 +34,13 @@ public record StuckFigures(
         long oldestSinceMillis) {
     /**
      * Whether the keys need no operator yet. Either consumers only hold them while they work on others, or they are retried within
-     * the queue's expected wait. A paused key, or a message that crashes consumers, is no matter of time.
+     * the queue's expected wait. A paused key, or a message that keeps crashing consumers, is no matter of time. One failed trial
+     * may also mean that a rolling deployment has stopped three workers that held the message in turn.
      */
     public boolean areHarmless(long expectedWaitMillis, long nowMillis) {
         return overdueKeys > 0
                 ? areOverduePassed && overdueKeys == stuckKeys
-                : pausedKeys == 0 && crashingKeys == 0 && oldestAgeMillis(nowMillis) < expectedWaitMillis;
+                : pausedKeys == 0 && !crashesAgain && oldestAgeMillis(nowMillis) < expectedWaitMillis;
     }
 
     /** The age of the oldest stuck key; 0 if there is none. */

@@ -180,6 +180,7 @@ class QueueProblemsTest {
                 is("passed"),
                 again(),
                 count("crashing"),
+                is("crashing"),
                 0,
                 count("paused-key"),
                 0,
