@@ -10,11 +10,12 @@ import java.util.Map;
 
 /**
  * Checks that no key of a quorum queue in a {@link KeyedWorkStory} is with two workers at once. A worker has a job from its
- * delivery until the worker settles it, hangs on it, leaves, or loses its subscription or connection. There are two
+ * delivery until the worker settles it, hangs on it, leaves, or loses its subscription or connection. There are three
  * exceptions:
  *
  * <ul>
  * <li>The first worker's node has been declared down since that worker got its job.
+ * <li>The first worker has had its job for the queue's consumer timeout, without asking for more time.
  * <li>One of the workers got its job from a {@linkplain ReplacedLeaderInvariant replaced leader}, which cannot know what its successor
  *     delivers.
  * </ul>
@@ -68,11 +69,20 @@ final class OverlapInvariant {
         QueueRecord queue = WorkNodes.record(one.worker.node, one.worker.queue());
         if (queue == null || !queue.settings().quorum() || queue.name().equals(WorkLedger.DEAD_LETTERS)) {
             return;
+        } else if (hasTimedOut(one, queue) || hasTimedOut(other, queue)) {
+            return;
         } else if (!mayOverlap(one, other) && !mayOverlap(other, one)) {
             throw new AssertionError(
                     "a key of " + queue.name() + " is with two workers: " + describe(one) + ", and " + describe(other));
         }
         counts.add("overlaps with a node that was declared down");
+    }
+
+    private boolean hasTimedOut(Delivery delivery, QueueRecord queue) {
+        long timeoutMillis = queue.settings().consumerTimeoutMillis().orElse(0);
+        return timeoutMillis > 0
+                && cluster.nowMillis() - starts.get(delivery).millis >= timeoutMillis
+                && !delivery.worker.hasExtended(delivery.tag);
     }
 
     private boolean mayOverlap(Delivery first, Delivery second) {

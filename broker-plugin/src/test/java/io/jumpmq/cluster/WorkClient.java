@@ -11,10 +11,12 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -57,6 +59,9 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** The receipts of its deliveries, by tag. Only queues with delayed retry give them out. */
     private final NavigableMap<Long, String> receipts = new TreeMap<>();
+
+    /** The tags of the deliveries for which it has asked for more time. */
+    private final Set<Long> extended = new HashSet<>();
 
     private boolean hasClosedChannel;
     private String queue = "";
@@ -197,11 +202,16 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** Asks for more time for its oldest delivery. If that has a receipt, another connection sends the request. */
     void extend(long millis, WorkClient sender) {
+        extended.add(held.firstKey());
         if (usesReceipt()) {
             sender.send(Verb.EXTEND, receipts.get(held.firstKey()), millis);
         } else {
             request(Verb.EXTEND, millis, () -> {});
         }
+    }
+
+    boolean hasExtended(long tag) {
+        return extended.contains(tag);
     }
 
     /** Two thirds of the clients name a delivery by its receipt, if it has one. */
@@ -239,6 +249,7 @@ final class WorkClient implements SimulatedClient.Listener {
     long beginLongJob(long millis, Runnable confirmed) {
         request(Verb.EXTEND, millis, confirmed);
         long tag = held.firstKey();
+        extended.add(tag);
         begin(Long.MAX_VALUE, false);
         return tag;
     }
