@@ -131,8 +131,21 @@ final class Liveness {
             queues.setCutLink(detector.behindCut().map(this::describeCut).orElse(""));
             queues.setIsolation(isIsolated ? ISOLATED : "");
         }
+        Engine engine = log.engine();
+        if (engine != null) {
+            followCut(engine);
+        }
+    }
+
+    private void followCut(Engine engine) {
         NodeAvailability agreed = log.catalog().cluster().availability();
-        cutOffFrom = detector.cutOffFrom(agreed).orElse(hasRejoined(agreed) ? null : cutOffFrom);
+        NodeId otherEnd = detector.cutOffFrom(agreed).orElse(null);
+        if (otherEnd != null) {
+            cutOffFrom = otherEnd;
+            engine.forgetLeaderCommit();
+        } else if (hasRejoined(engine, agreed)) {
+            cutOffFrom = null;
+        }
     }
 
     private boolean isIsolated() {
@@ -152,11 +165,12 @@ final class Liveness {
 
     /**
      * Whether this node reaches the catalog leader and is listed as up again. It is not enough that heartbeats no
-     * longer show a broken link, because a node that cannot send soon receives no heartbeats at all.
+     * longer show a broken link, because a node that cannot send soon receives no heartbeats at all. And until
+     * the node has caught up, its catalog may still list it as up, and as the leader of queues that have moved on.
      */
-    private boolean hasRejoined(NodeAvailability agreed) {
+    private boolean hasRejoined(Engine engine, NodeAvailability agreed) {
         NodeId leader = log.leader();
-        return leader != null && isReachable(leader) && agreed.isUp(self);
+        return leader != null && isReachable(leader) && engine.hasCaughtUp() && agreed.isUp(self);
     }
 
     private List<Incarnation> others() {

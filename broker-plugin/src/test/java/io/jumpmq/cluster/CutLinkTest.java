@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.cluster.Fitness;
 import io.jumpmq.broker.cluster.MemberState;
+import io.jumpmq.simulation.SimulatedNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,31 @@ class CutLinkTest extends ReplicationScenario {
 
         faults.healNetwork();
         cluster.await("all nodes serve", 5_000, () -> serving().size() == nodes);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void aNodeReturnsToServiceOnlyOnceItKnowsThatItsQueueHasAnotherLeader(boolean catalogLeaderCrashes)
+            throws IOException {
+        cluster.start(3, node -> {});
+        cluster.declare(node(2), "q", Map.of("x-queue-type", "quorum"));
+        cut("21");
+        cluster.run(8_000);
+        long epoch = WorkNodes.leaderEpoch(WorkNodes.record(node(3), "q"));
+        assertThat(WorkNodes.leaderEpoch(WorkNodes.record(node(2), "q"))).isLessThan(epoch);
+        assertThat(serving()).doesNotContain(node(2));
+
+        faults.healNetwork();
+        cluster.brokers.network().faults(new SimulatedNetwork.Faults(100, 0, 0));
+        if (catalogLeaderCrashes) {
+            faults.crash(node(1));
+        }
+        for (int millis = 0; millis < 10_000 && !serving().contains(node(2)); millis++) {
+            cluster.tick(1);
+        }
+
+        assertThat(serving()).contains(node(2));
+        assertThat(WorkNodes.leaderEpoch(WorkNodes.record(node(2), "q"))).isGreaterThanOrEqualTo(epoch);
     }
 
     @Tag("slow")
