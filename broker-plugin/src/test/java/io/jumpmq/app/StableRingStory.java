@@ -421,7 +421,12 @@ final class StableRingStory extends Story {
                 step("bind: " + bound + "=" + other, APPLICATION, () -> bind(anyNode(), Map.of(bound, other)));
             }
             case 5 -> removeShard(queue, weight);
-            case 6 -> step("revert", OPERATOR, true, () -> command("ring revert " + RING + " --yes"));
+            case 6 -> {
+                step("revert", OPERATOR, true, () -> command("ring revert " + RING + " --yes"));
+                if (ring.weights().isEmpty()) { // The revert has undone the only binding, and the other steps need one.
+                    step("bind: " + queue, APPLICATION, () -> bind(anyNode(), Map.of(queue, weight)));
+                }
+            }
             case 7 -> step("import", OPERATOR, true, this::importFile);
             default -> export();
         }
