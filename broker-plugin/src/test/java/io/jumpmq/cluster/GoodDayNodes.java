@@ -42,7 +42,7 @@ final class GoodDayNodes implements AutoCloseable {
 
     private final Simulation simulation;
     private final @Nullable ClusterOfBrokers cluster;
-    private final SimulatedDisks standaloneDisks = SimulatedDisks.empty();
+    private final @Nullable SimulatedDisks standaloneDisks;
     private final Map<Integer, Running> running = new TreeMap<>();
     private final Capacities capacities;
     private final long startMillis;
@@ -55,12 +55,15 @@ final class GoodDayNodes implements AutoCloseable {
         simulation = Simulation.anyOrder(random.split(), 1_700_000_000_000L);
         startMillis = simulation.nowMillis();
         if (isCluster) {
+            standaloneDisks = null;
             cluster = new ClusterOfBrokers(random.split(), Flaw.none(), 1_000, simulation);
             cluster.addThree(node -> node.capacities(capacities));
             cluster.run(5_000);
             cluster.nodes().forEach(node -> serve(node.place() - 1, node.broker(), node.cluster()));
         } else {
             cluster = null;
+            // A ring ranks its workers by the ids of their connections, which contain the node's id.
+            standaloneDisks = SimulatedDisks.of(NodeId.of(random.nextLong(), random.nextLong()));
             start(0);
         }
         Command administrator =
