@@ -44,7 +44,7 @@ final class OrdinaryApplication {
             row("runs only at night", ofHours(2)).runs(ofMinutes(10), ofHours(1)),
             row("rejects its buffer when it stops", ofMinutes(15))
                     .jobs(ofSeconds(10))
-                    .getsMessages(20, ofMinutes(5))
+                    .getsMessages(20, ofMinutes(10))
                     .rejectsItsBuffer(),
             row("subscribes to all of a ring's queues", ofMinutes(3)).subscribesToAllQueues(),
 

@@ -46,6 +46,9 @@ final class SharedRing {
     /** The publisher sends two jobs to one queue, and to the next queue after this time. */
     private static final long PUBLISH_MILLIS = 500;
 
+    /** The publisher skips a queue in which this many jobs wait, because a worker with a prefetch of 1 can be slower than it. */
+    private static final int MAX_WAITING = 60;
+
     /** How long a failover or the return of a node may take. */
     private static final long FAILOVER_MILLIS = 8_000;
 
@@ -337,8 +340,10 @@ final class SharedRing {
         if (hasPublisher() && host.nowMillis() >= publishMillis && knowsQueues(publisher.node.vhost())) {
             publishMillis = host.nowMillis() + PUBLISH_MILLIS;
             String queue = List.copyOf(keys.keySet()).get(rounds++ % keys.size());
-            publisher.publish(keys.get(queue), queue);
-            publisher.publish(keys.get(queue), queue);
+            if (ledger.waitingIn(queue) < MAX_WAITING) {
+                publisher.publish(keys.get(queue), queue);
+                publisher.publish(keys.get(queue), queue);
+            }
         }
     }
 

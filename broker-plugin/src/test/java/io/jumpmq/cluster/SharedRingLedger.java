@@ -84,6 +84,10 @@ final class SharedRingLedger {
         return false;
     }
 
+    long waitingIn(String queue) {
+        return waiting.stream().filter(entry -> entry.queue.equals(queue)).count();
+    }
+
     List<Job> missing() {
         return arrivals.missing();
     }
