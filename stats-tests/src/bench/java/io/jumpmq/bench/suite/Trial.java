@@ -17,8 +17,8 @@ import java.util.concurrent.TimeoutException;
  * measurements are kept.
  */
 final class Trial {
-    /** Compilation has ended once it takes less than this part of a core. */
-    private static final double COMPILING_CORES = 0.002;
+    /** Compilation has ended once it takes less of a core than this for each node. Rarely run code keeps it just above zero. */
+    private static final double COMPILING_CORES = 0.004;
 
     private static final Duration LONGEST_COMPILATION = Duration.ofMinutes(10);
 
@@ -126,7 +126,8 @@ final class Trial {
             double before = broker.cpuMicros();
             double compiledBefore = broker.compilerMicros();
             Thread.sleep(measuredMillis);
-            if (Math.abs(broker.compilerMicros() - compiledBefore) / 1e3 / measuredMillis < COMPILING_CORES) {
+            double compilingCores = Math.abs(broker.compilerMicros() - compiledBefore) / 1e3 / measuredMillis;
+            if (compilingCores < COMPILING_CORES * broker.size()) {
                 put(Figure.IDLE_CPU, (broker.cpuMicros() - before) / 1e3 / measuredMillis);
                 break;
             }
