@@ -113,7 +113,7 @@ class RingWorkersTest extends BrokerScene {
                 .containsPattern("\n(127.0.0.1:\\d+) +\\1 +0.0%  - +q4\n")
                 .containsPattern("\nline\uFFFDbreak\uFFFD\\[2J .* q1, q2\n")
                 .contains("Note: The worker 'first' has 4 of the 4 queues, while others stand by.")
-                .contains("only if the workers acknowledge each message after processing it.")
+                .contains("The workers must acknowledge each message after processing it.")
                 .contains(
                         "\n  jumpmq ctl set_policy spread-orders '^orders$' '{\"spread-consumers\":true}' --apply-to exchanges\n");
         assertThat(Api.json(run("ring show orders --format json")).path("workers"))
