@@ -61,10 +61,6 @@ enum Part {
         return this == SINGLE || this == TLS || this == QUORUM || this == COLD;
     }
 
-    /**
-     * Whether this part starts a new broker for each measurement (see {@link Trial}), instead of running loads on a
-     * warmed-up one.
-     */
     /** How long this part warms up and measures, for the sentence above its table. */
     String times() {
         return switch (this) {
