@@ -8,7 +8,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link ClusterStory} with many seeds. */
-@ExpectedLog({ExpectedLog.STORE_FAILURE, ExpectedLog.STOP_AFTER_STORE_FAILURE, ExpectedLog.SIMULATED_DISK_FAULT})
+@ExpectedLog({
+    ExpectedLog.STORE_FAILURE,
+    ExpectedLog.STOP_AFTER_STORE_FAILURE,
+    ExpectedLog.SIMULATED_DISK_FAULT,
+    "which a Raft snapshot needs; free disk space"
+})
 class ClusterStoryTest {
     @Test
     @Tag("story")
