@@ -9,6 +9,7 @@ import io.undertow.server.handlers.HttpContinueReadHandler;
 import io.undertow.server.protocol.http.HttpOpenListener;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -17,6 +18,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.xnio.ChannelListener;
 import org.xnio.ChannelListeners;
 import org.xnio.OptionMap;
@@ -65,6 +68,8 @@ public final class HttpThreads implements AutoCloseable {
     /** How long a shutdown waits for each group of threads. */
     private static final int STOP_SECONDS = 2;
 
+    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.management");
+
     private final ExecutorService tasks;
     private final XnioWorker worker;
     private final XnioExecutor.Key ticks;
@@ -76,7 +81,7 @@ public final class HttpThreads implements AutoCloseable {
         sockets = new HttpConnections(maxSockets, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         worker = Xnio.getInstance()
                 .createWorkerBuilder()
-                .setWorkerName("jumpmq-http")
+                .setWorkerName("jumpmq.management")
                 .setWorkerIoThreads(1)
                 .setExternalExecutorService(tasks)
                 .setDaemon(true)
@@ -150,8 +155,7 @@ public final class HttpThreads implements AutoCloseable {
             sockets.begin(exchange, memory);
             handler.handleRequest(exchange);
         }));
-        ChannelListener<AcceptingChannel<StreamConnection>> accept =
-                ChannelListeners.openListenerAdapter(sockets.admitting(http));
+        ChannelListener<AcceptingChannel<StreamConnection>> accept = accepting(sockets.admitting(http));
         try {
             AcceptingChannel<? extends StreamConnection> server = tls == null
                     ? worker.createStreamConnectionServer(address, accept, SOCKETS)
@@ -161,6 +165,25 @@ public final class HttpThreads implements AutoCloseable {
         } catch (IOException e) {
             throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * A listener that accepts a connection and passes it on. XNIO's own logs an error if the server was closed while a
+     * client connected, which is ordinary when a node stops.
+     */
+    static ChannelListener<AcceptingChannel<StreamConnection>> accepting(ChannelListener<StreamConnection> next) {
+        return server -> {
+            try {
+                StreamConnection connection = server.accept();
+                if (connection != null) {
+                    ChannelListeners.invokeChannelListener(connection, next);
+                }
+            } catch (ClosedChannelException e) {
+                LOG.debug("An HTTP listener was closed while a client connected", e);
+            } catch (IOException e) {
+                LOG.error("Cannot accept an HTTP connection", e);
+            }
+        };
     }
 
     private static final OptionMap SOCKETS = OptionMap.builder()
