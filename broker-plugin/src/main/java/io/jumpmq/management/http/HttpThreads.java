@@ -81,7 +81,7 @@ public final class HttpThreads implements AutoCloseable {
         sockets = new HttpConnections(maxSockets, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         worker = Xnio.getInstance()
                 .createWorkerBuilder()
-                .setWorkerName("jumpmq.management")
+                .setWorkerName("jumpmq-http")
                 .setWorkerIoThreads(1)
                 .setExternalExecutorService(tasks)
                 .setDaemon(true)
