@@ -22,6 +22,8 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
@@ -35,6 +37,11 @@ public final class ManagementClient {
     private static final int CONNECT_MILLIS = 10_000;
     private static final int READ_MILLIS = 120_000;
     private static final String WHOAMI = "/api/whoami";
+
+    /** The delay before a retry doubles, so all delays together stay below twice the last one. */
+    private static final long FIRST_RETRY_MILLIS = 50;
+
+    private static final long LAST_RETRY_MILLIS = 3_200;
 
     /** The statuses with which a web server answers a path outside the API. */
     private static final Set<Integer> WRONG_PATH = Set.of(400, 404, 405);
@@ -108,16 +115,25 @@ public final class ManagementClient {
     }
 
     /**
-     * Fetches a document.
+     * Fetches a document. While other requests take the node's memory, it repeats the request for a few seconds. In a
+     * cluster, those can be the other nodes' parts of a list that this client was just refused.
      *
      * @throws ManagementException if it does not exist, or the broker refuses the request or does not answer
      */
     public JsonNode get(String path) {
-        if (isCatchUpDue) {
-            isCatchUpDue = false;
-            return ask("GET", path, null, "X-Catch-Up", "true");
+        String[] header = isCatchUpDue ? new String[] {"X-Catch-Up", "true"} : new String[0];
+        isCatchUpDue = false;
+        long longestDelayMillis = Math.min(LAST_RETRY_MILLIS, readMillis / 2);
+        for (long delayMillis = FIRST_RETRY_MILLIS; ; delayMillis *= 2) {
+            try {
+                return ask("GET", path, null, header);
+            } catch (ManagementException e) {
+                if (!e.isShortOfMemory() || delayMillis > longestDelayMillis) {
+                    throw e;
+                }
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis));
         }
-        return ask("GET", path, null);
     }
 
     /**

@@ -76,6 +76,11 @@ public final class ManagementException extends RuntimeException {
         return status == NOT_FOUND && document.path("reason").asText(PLAINLY).equals(PLAINLY);
     }
 
+    /** Whether the node has refused the request only because other requests take its memory. */
+    boolean isShortOfMemory() {
+        return document.path("error").asText().equals("too_much_at_once");
+    }
+
     /** The response body; a missing node if it was empty or not JSON. */
     public JsonNode document() {
         return document;
