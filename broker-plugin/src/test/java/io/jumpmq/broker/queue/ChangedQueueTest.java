@@ -5,6 +5,7 @@ import static io.jumpmq.broker.queue.TimedWorkers.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -102,7 +103,8 @@ class ChangedQueueTest {
     @Test
     void tenantsThatWaitForLinesDoNotStopTheSort() {
         TimedWorkers small = new TimedWorkers(
-                TimedWorkers.rules(Balance.AUTO, false), new Capacities(16, 100, 100, 100, 100, 64, 100));
+                TimedWorkers.rules(Balance.AUTO, false),
+                new Capacities(16, 100, 100, 100, 100, 64, 100, SpreadLimits.DEFAULT));
         small.publish("paused/k", 1_000);
         small.change(ScriptedQueue.elastic().elastic(settings(Balance.AUTO, Map.of("paused", PAUSED), 1)));
         small.join(1, 1);

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import java.util.SplittableRandom;
 
 /** Draws an elastic queue's internal limits for a story, so that the code beyond each limit runs in some of its seeds. A small load also makes the
@@ -26,7 +27,8 @@ public final class DrawnCapacities {
                 oneOf(random, 2, 4, usual.unpackedKeys()),
                 dueKeys,
                 oneOf(random, 2, 3, usual.keysInFlight()),
-                oneOf(random, 2, 16, usual.loadMessages()));
+                oneOf(random, 2, 16, usual.loadMessages()),
+                SpreadLimits.DEFAULT);
     }
 
     /** For how many parked keys the node has memory. */

@@ -4,6 +4,7 @@ import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.stats.LateMessage;
@@ -29,7 +30,9 @@ class InheritedBacklogTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void itSaysHowFarItHasLoadedThePostponedKeys(boolean hasTenants) {
-        test = new TimedWorkers(rules(Balance.AUTO, hasTenants), new Capacities(1_000, 100, 100, 100, 100, 64, 32));
+        test = new TimedWorkers(
+                rules(Balance.AUTO, hasTenants),
+                new Capacities(1_000, 100, 100, 100, 100, 64, 32, SpreadLimits.DEFAULT));
         test.handler = job -> job.request(0, Verb.POSTPONE, 3_600_000);
         test.join(1, 10);
         test.publish("t/later", KEYS);
@@ -58,7 +61,8 @@ class InheritedBacklogTest {
 
     @Test
     void itCountsEachTenantsMessagesAlthoughABackOffAddsATenantToAFullTable() {
-        test = new TimedWorkers(rules(Balance.AUTO, true), new Capacities(1_000, 2, 2, 100, 100, 64, 32));
+        test = new TimedWorkers(
+                rules(Balance.AUTO, true), new Capacities(1_000, 2, 2, 100, 100, 64, 32, SpreadLimits.DEFAULT));
         test.handler = job -> {
             if (job.name.startsWith("unnumbered")) {
                 job.request(0, Verb.BACK_OFF, 3_600_000);

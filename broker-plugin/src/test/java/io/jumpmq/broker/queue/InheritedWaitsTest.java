@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -248,7 +249,7 @@ class InheritedWaitsTest {
 
     @Test
     void packedKeysFollowTheClockToo() {
-        test.output.capacities = new Capacities(1_000, 100, 100, 4, 100, 64, 100);
+        test.output.capacities = new Capacities(1_000, 100, 100, 4, 100, 64, 100, SpreadLimits.DEFAULT);
         String[] messages = names("k", 40);
         test.publish(messages);
         test.consume("c", 0);

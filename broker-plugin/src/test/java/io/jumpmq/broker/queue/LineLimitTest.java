@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -76,7 +77,7 @@ class LineLimitTest {
 
     private static MessageQueue withLines(int lines, BucketLog log) {
         RecordingOutput output = new RecordingOutput();
-        output.capacities = new Capacities(lines, 2, 2, 2, 2, 2, 2);
+        output.capacities = new Capacities(lines, 2, 2, 2, 2, 2, 2, SpreadLimits.DEFAULT);
         return new MessageQueue(
                 "q", KeyedQueue.withTenants(Balance.KEYS, Map.of()).settings(), output, log, NOW);
     }

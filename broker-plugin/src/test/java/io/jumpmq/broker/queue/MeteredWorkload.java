@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -123,7 +124,8 @@ final class MeteredWorkload {
                 usual.unpackedKeys(),
                 usual.dueKeys(),
                 usual.keysInFlight(),
-                16);
+                16,
+                SpreadLimits.DEFAULT);
         queue = new MessageQueue("q", rules(balance).settings(), output, log, now);
     }
 

@@ -5,6 +5,7 @@ import static io.jumpmq.broker.queue.TimedWorkers.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -28,7 +29,9 @@ class ObstaclesTest {
 
     /** Postpones all keys for a second. The only consumer then hangs with the first that returns. */
     private void postponeAll(boolean hasTenants) {
-        test = new TimedWorkers(rules(Balance.KEYS, hasTenants), new Capacities(1_000, 100, 100, DUE_KEYS, 8, 64, 100));
+        test = new TimedWorkers(
+                rules(Balance.KEYS, hasTenants),
+                new Capacities(1_000, 100, 100, DUE_KEYS, 8, 64, 100, SpreadLimits.DEFAULT));
         test.handler = job -> job.request(1, Verb.POSTPONE, 1_000);
         test.join(1, 1);
         test.publish("t/k", KEYS);

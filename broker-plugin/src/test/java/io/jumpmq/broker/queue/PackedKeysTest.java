@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PackedKeysTest {
     private static final int KEYS = 500;
     private static final long HOUR = 3_600_000;
-    private static final Capacities SMALL = new Capacities(100_000, 100, 100, 8, 8, 64, 4_096);
+    private static final Capacities SMALL = new Capacities(100_000, 100, 100, 8, 8, 64, 4_096, SpreadLimits.DEFAULT);
     private static final RetrySettings HOURLY =
             new RetrySettings(RetrySettings.Type.ALL, HOUR, 10 * HOUR, 2, false, true, 0, RetrySettings.Incidents.NONE);
 

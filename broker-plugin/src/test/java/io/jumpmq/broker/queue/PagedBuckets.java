@@ -7,6 +7,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.Capacities;
 import io.jumpmq.broker.queue.backlog.Pager;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.elastic.keys.KeySpread;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
@@ -83,7 +84,7 @@ final class PagedBuckets {
 
     /** The default capacities, except for the number of shared lines and the messages in a load. */
     static Capacities capacities(int lines, int loadMessages) {
-        return new Capacities(lines, 100, 100, 100, 100, 64, loadMessages);
+        return new Capacities(lines, 100, 100, 100, 100, 64, loadMessages, SpreadLimits.DEFAULT);
     }
 
     private Owner newMember() {

@@ -5,6 +5,7 @@ import static io.jumpmq.broker.queue.ScriptedQueue.names;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import org.junit.jupiter.api.BeforeEach;
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** A new leader parks the postponed keys in slices, one at each tick. {@code RestoredWaitsTest} shows that on a whole node. */
 class RestoredSlicesTest {
-    private static final Capacities CAPACITIES = new Capacities(1_000, 100, 100, 100, 100, 64, 64);
+    private static final Capacities CAPACITIES =
+            new Capacities(1_000, 100, 100, 100, 100, 64, 64, SpreadLimits.DEFAULT);
     private static final int SLICE = CAPACITIES.restoredKeys();
     private static final int KEYS = 3 * SLICE + 1;
 

@@ -24,29 +24,10 @@ public record Capacities(
         int loadMessages,
         SpreadLimits spread) {
     public static final Capacities DEFAULT =
-            new Capacities(100_000, 65_535, 16_384, 4_096, 1_024, 64, Pager.MAX_LOAD_MESSAGES);
+            new Capacities(100_000, 65_535, 16_384, 4_096, 1_024, 64, Pager.MAX_LOAD_MESSAGES, SpreadLimits.DEFAULT);
 
     /** Parking a key costs far more than loading its message, so the keys of one load are spread over this many turns. */
     private static final int SLICES_PER_LOAD = 16;
-
-    public Capacities(
-            int lines,
-            int tenantNumbers,
-            int rememberedTenants,
-            int unpackedKeys,
-            int dueKeys,
-            int keysInFlight,
-            int loadMessages) {
-        this(
-                lines,
-                tenantNumbers,
-                rememberedTenants,
-                unpackedKeys,
-                dueKeys,
-                keysInFlight,
-                loadMessages,
-                SpreadLimits.DEFAULT);
-    }
 
     public Capacities with(SpreadLimits other) {
         return new Capacities(

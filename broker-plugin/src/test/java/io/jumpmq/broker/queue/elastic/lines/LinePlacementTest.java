@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.Balance;
@@ -56,7 +57,8 @@ class LinePlacementTest {
 
     @Test
     void aBucketWithTheMostKeysInFlightOpensToOtherTenantsWhenOneIsSettled() {
-        LinesUnderTest small = new LinesUnderTest(new Capacities(100, 100, 100, 100, 100, 2, 100));
+        LinesUnderTest small =
+                new LinesUnderTest(new Capacities(100, 100, 100, 100, 100, 2, 100, SpreadLimits.DEFAULT));
         BucketEntry first = small.deliver(small.publish("a", 0, 0));
         small.deliver(small.publish("a", 0, 1));
         BucketEntry waiting = small.publish("b", 0, 0);

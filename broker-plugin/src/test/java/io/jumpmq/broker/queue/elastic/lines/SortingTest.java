@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic.lines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.backlog.Capacities;
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class SortingTest {
     private static final int MAX_LINES = 12;
 
-    private final LinesUnderTest test = new LinesUnderTest(new Capacities(MAX_LINES, 100, 100, 100, 100, 64, 100));
+    private final LinesUnderTest test =
+            new LinesUnderTest(new Capacities(MAX_LINES, 100, 100, 100, 100, 64, 100, SpreadLimits.DEFAULT));
     private final Sorting unsorted = test.buckets.unsorted();
     private final Map<UnsortedLine, String> names = new HashMap<>();
 
