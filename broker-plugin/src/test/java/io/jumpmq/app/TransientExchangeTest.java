@@ -4,18 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.cluster.Resolver;
-import io.jumpmq.broker.Broker;
-import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.heap.HeapFullException;
-import io.jumpmq.broker.heap.HeapGuard;
-import io.jumpmq.broker.heap.HeapLevel;
 import io.jumpmq.management.Api;
-import io.jumpmq.value.FieldTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,11 +21,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A single node keeps an exchange that is not durable, and a program may declare it differently after a restart. */
+/** A single node keeps an exchange that is not durable through a restart, unless the restart ends all its bindings. */
 @Tag("slow")
 class TransientExchangeTest {
     private static final String RING = "x-consistent-hash";
     private static final List<String> QUEUES = List.of("a", "b", "c", "d");
+    private static final String FILE = """
+            {"exchanges": [{"vhost": "/", "name": "ring", "type": "direct", "durable": false}]}
+            """;
 
     @TempDir
     private Path folder;
@@ -125,10 +121,14 @@ class TransientExchangeTest {
         connection.createChannel().exchangeDeclarePassive("ring");
     }
 
-    private void declareIfMissing(Channel probe) throws Exception {
+    private static void assertMissing(Channel probe) {
         assertThatThrownBy(() -> probe.exchangeDeclarePassive("ring"))
                 .rootCause()
                 .hasMessageContaining("NOT_FOUND - no exchange 'ring' in vhost '/'");
+    }
+
+    private void declareIfMissing(Channel probe) throws Exception {
+        assertMissing(probe);
         Channel channel = connection.createChannel();
         channel.exchangeDeclare("ring", RING);
         for (String queue : QUEUES) {
@@ -150,318 +150,79 @@ class TransientExchangeTest {
     }
 
     @Test
-    void aClientThatHasAlwaysOmittedArgumentsKeepsThem() throws Exception {
-        String digest = startWithRing(Map.of("hash-header", "customer", "x-ordered", true));
-        Channel channel = connection.createChannel();
-        channel.exchangeDeclareNoWait("ring", RING, false, false, false, null);
-        channel.exchangeDeclare("other", "fanout");
-
-        restart().exchangeDeclare("ring", RING);
-
-        assertThat(digest("ring")).isEqualTo(digest);
-        assertThat(api.get("exchanges/%2F/ring").json().path("arguments")).hasSize(2);
-    }
-
-    @Test
-    void anotherArgumentWithoutEffectIsStoredAndMovesNoKey() throws Exception {
-        String digest = startWithRing(Map.of("owner", "billing"));
-        Channel channel = restart();
-
-        channel.exchangeDeclare("ring", RING, false, false, Map.of("x-ha-policy", "all", "owner", "shipping"));
-
-        assertThat(api.get("exchanges/%2F/ring").json().at("/arguments/owner").asText())
-                .isEqualTo("shipping");
-        assertThat(digest("ring")).isEqualTo(digest);
-        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
-        restart().exchangeDeclare("ring", RING, true);
-        assertThat(digest("ring")).isEqualTo(digest);
-    }
-
-    @Test
-    void otherFlagsAndSettingsTakeEffectAndMoveNoKey() throws Exception {
+    void aDifferentDeclarationAfterARestartIsRefusedAndChangesNothing() throws Exception {
         String digest = startWithRing(Map.of());
         Channel channel = restart();
 
-        channel.exchangeDeclare("ring", RING, true, false, Map.of("x-ordered", true));
-
-        assertThat(api.get("exchanges/%2F/ring").json().path("durable").asBoolean())
-                .isTrue();
-        assertThat(digest("ring")).isEqualTo(digest);
-        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
-        assertRefused(() -> channel.exchangeDeclare("ring", RING), "inequivalent arg 'durable'");
-        restart();
-        assertThat(digest("ring")).isEqualTo(digest);
-    }
-
-    @Test
-    void otherFlagsKeepThePinsAndMakeNobodyTheAuthorOfAWeight() throws Exception {
-        startWithRing(Map.of());
-        api.put("rings/%2F/ring/weights", "{\"weights\":{\"b\":2},\"pin\":true}")
-                .expect(200);
-        String digest = digest("ring");
-        Channel channel = restart();
-
-        channel.exchangeDeclare("ring", RING, true);
-        channel.queueBind("b", "ring", "5");
-        assertThat(digest("ring")).isEqualTo(digest);
-        channel.queueBind("c", "ring", "7");
-
-        assertThat(api.get("rings/%2F/ring").json().path("warnings")).isEmpty();
-    }
-
-    @Test
-    void aDestinationOfAnotherTypeMakesNobodyTheAuthorOfItsWeight() throws Exception {
-        Channel channel = restart();
-        channel.exchangeDeclare("outer", RING, true);
-        for (String shard : List.of("first", "second", "third")) {
-            channel.exchangeDeclare(shard, "fanout");
-            channel.exchangeBind(shard, "outer", "5");
-        }
-        String digest = digest("outer");
-        channel = restart();
-
-        channel.exchangeDeclare("first", "topic");
-        assertThat(digest("outer")).isEqualTo(digest);
-        channel.exchangeBind("first", "outer", "7");
-
-        assertThat(api.get("rings/%2F/outer").json().path("warnings").findValuesAsText("kind"))
-                .doesNotContain("weight_undone");
-    }
-
-    @Test
-    void otherFlagsKeepTheExchangeInFrontAndThePendingMessages() throws Exception {
-        Map<String, Object> delayed = Map.of("x-delayed-type", "fanout");
-        Channel channel = restart();
-        channel.exchangeDeclare("later", "x-delayed-message", false, false, delayed);
-        channel.exchangeDeclare("front", "fanout", true, true, null);
-        channel.exchangeBind("later", "front", "");
-        channel.confirmSelect();
-        channel.basicPublish(
-                "later",
-                "",
-                new AMQP.BasicProperties.Builder()
-                        .deliveryMode(2)
-                        .headers(Map.of("x-delay", 3_600_000))
-                        .build(),
-                new byte[0]);
-        channel.waitForConfirmsOrDie();
-
-        restart().exchangeDeclare("later", "x-delayed-message", true, false, delayed);
-
-        api.get("exchanges/%2F/front").expect(200);
-        assertThat(api.get("exchanges/%2F/later")
-                        .json()
-                        .path("messages_delayed")
-                        .asInt())
-                .isEqualTo(1);
-    }
-
-    @Test
-    void anotherTypeBeginsWithoutItsOwnBindingsAlsoInAPipeline() throws Exception {
-        startWithRing(Map.of());
-        Channel channel = restart();
-
-        channel.exchangeDeclareNoWait("other", "direct", false, false, false, null);
-        channel.exchangeDeclareNoWait("ring", "fanout", false, false, false, null);
-        channel.queueBind("a", "ring", "");
-
-        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
-    }
-
-    @Test
-    void aProgramThatStopsHashingAHeaderSpreadsByRoutingKey() throws Exception {
-        startWithRing(Map.of("hash-header", "customer"));
-
-        restart().exchangeDeclare("ring", RING);
-
-        assertThat(api.get("exchanges/%2F/ring").expect(200).json().path("arguments"))
-                .isEmpty();
-    }
-
-    @Test
-    void anotherHashedHeaderTakesEffect() throws Exception {
-        startWithRing(Map.of("hash-header", "customer"));
-
-        restart().exchangeDeclare("ring", RING, false, false, Map.of("hash-header", "order"));
-
-        assertThat(api.get("exchanges/%2F/ring")
-                        .json()
-                        .at("/arguments/hash-header")
-                        .asText())
-                .isEqualTo("order");
-    }
-
-    @Test
-    void aRefusedDeclarationChangesNothing() throws Exception {
-        String digest = startWithRing(Map.of());
-        Channel channel = restart();
-
+        assertRefused(() -> connection.createChannel().exchangeDeclare("ring", "direct"), "inequivalent arg 'type'");
         assertRefused(
-                () -> channel.exchangeDeclare("ring", RING, false, false, Map.of("hash-property", "colour")), "colour");
+                () -> connection.createChannel().exchangeDeclare("ring", RING, true), "inequivalent arg 'durable'");
+        api.post("definitions", FILE).expect(400);
 
         assertThat(digest("ring")).isEqualTo(digest);
-        connection.createChannel().exchangeDeclare("ring", "topic");
+        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
     }
 
     @Test
-    void aRingKeepsItsLayoutAndOtherClientsBindingsWhenADestinationIsReplaced() throws Exception {
-        Channel channel = restart();
-        channel.exchangeDeclare("outer", RING, true);
-        for (String shard : List.of("first", "second", "third")) {
-            channel.exchangeDeclare(shard, "fanout");
-            channel.exchangeBind(shard, "outer", "5");
-        }
-        String digest = digest("outer");
-        channel = restart();
-        channel.queueBind(channel.queueDeclare().getQueue(), "first", "");
-
-        api.put("exchanges/%2F/first", "{\"type\":\"fanout\",\"durable\":true}").expect(201);
-
-        assertThat(digest("outer")).isEqualTo(digest);
-        assertThat(api.get("exchanges/%2F/first/bindings/source").json()).hasSize(1);
-    }
-
-    @Test
-    void aDelayedExchangeIsNotReplacedOnceItHoldsNewMessages() throws Exception {
-        Map<String, Object> delayed = Map.of("x-delayed-type", "fanout");
-        restart().exchangeDeclare("later", "x-delayed-message", false, false, delayed);
-        Channel channel = restart();
-        channel.confirmSelect();
-        channel.basicPublish(
-                "later",
-                "",
-                new AMQP.BasicProperties.Builder()
-                        .headers(Map.of("x-delay", 3_600_000))
-                        .build(),
-                new byte[0]);
-        channel.waitForConfirmsOrDie();
-
-        assertRefused(() -> channel.exchangeDeclare("later", "fanout"), "inequivalent arg 'type'");
-    }
-
-    @Test
-    void anImportIsRefusedIfTheHeapHasNoRoomForItsCopyOfAllBindings() throws Exception {
-        Channel channel = restart();
-        channel.exchangeDeclare("events", "fanout");
-        channel.queueDeclare("a", true, false, false, null);
-        for (int i = 0; i < 400; i++) {
-            channel.queueBindNoWait("a", "amq.direct", "key-" + i, null);
-        }
-        channel.queueBind("a", "events", "");
-        restart();
-        Broker running = broker.running().node().broker();
-        // This leaves 170 kB. The bindings take 330 kB, and the copies of other imports leave them out.
-        running.heap().report(new HeapGuard.Usage(HeapLevel.HIGH, 750_000, 1_000_000));
-        String file = "{\"exchanges\": [{\"vhost\": \"/\", \"name\": \"%s\", \"type\": \"topic\"}]}";
-
-        api.post("definitions", file.formatted("other")).expect(204);
-        assertThat(api.post("definitions", file.formatted("events"))
-                        .expect(507)
-                        .json()
-                        .toString())
-                .contains("not enough memory: checking this request");
-
-        // The catalog checks its own copy too, because clients may bind while an import reads its file.
-        Command declare = new Command.DeclareExchange(
-                "/", "events", "topic", true, false, false, FieldTable.EMPTY, running.operator());
-        assertThatThrownBy(running.commands().importAll(List.of(declare), "guest")::join)
-                .cause()
-                .isInstanceOf(HeapFullException.class);
-        assertThat(api.get("exchanges/%2F/events").json().path("type").asText()).isEqualTo("fanout");
-
-        running.heap().report(new HeapGuard.Usage(HeapLevel.NORMAL, 400_000, 1_000_000));
-        api.post("definitions", file.formatted("events")).expect(204);
-        assertThat(api.get("exchanges/%2F/events").json().path("type").asText()).isEqualTo("topic");
-    }
-
-    @Test
-    void aRefusedImportChangesNothing() throws Exception {
+    void aStartKeepsAnExchangeThatItsFileDeclaresDifferently() throws Exception {
         String digest = startWithRing(Map.of());
-        Channel channel = restart();
-        String file = """
-                {"exchanges": [{"vhost": "/", "name": "ring", "type": "x-consistent-hash", %s}],
-                 "bindings": [{"vhost": "/", "source": "ring", "routing_key": "1" %s}]}
-                """;
 
-        for (String fields :
-                List.of("\"arguments\": {\"hash-header\": \"k\"}", "\"durable\": true", "\"durable\": false")) {
-            for (String destination : List.of("", ", \"destination\": \"missing\"")) {
-                assertThat(api.post("definitions", file.formatted(fields, destination))
-                                .expect(400)
-                                .json()
-                                .toString())
-                        .contains("bindings[0]");
-                assertThat(digest("ring")).isEqualTo(digest);
-                assertThat(api.get("exchanges/%2F/ring").json().path("durable").asBoolean())
-                        .isFalse();
-            }
-        }
-
-        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
-        channel.exchangeDeclare("ring", "topic");
-    }
-
-    @Test
-    void anImportReplacesExchangesThatAreBoundToEachOther() throws Exception {
-        startWithRing(Map.of());
-        Channel channel = connection.createChannel();
-        channel.exchangeDeclare("front", "fanout");
-        channel.exchangeBind("ring", "front", "");
-        channel.exchangeDeclare("twin", RING);
-        channel.queueBind("a", "twin", "2");
-        channel = restart();
-
-        api.post("definitions", """
-                {"product_name": "JumpMQ",
-                 "exchanges": [{"vhost": "/", "name": "front", "type": "topic", "durable": false},
-                               {"vhost": "/", "name": "ring", "type": "x-consistent-hash", "durable": false,
-                                "arguments": {"hash-property": "message_id", "x-ordered": "perhaps"}}],
-                 "bindings": [{"vhost": "/", "source": "ring", "destination": "a", "routing_key": "2"}],
-                 "rings": [{"vhost": "/", "exchange": "ring", "version": 1, "algorithm": "jump", "epoch": 1,
-                            "digest": "%s", "buckets": [["a", 2]]}]}
-                """.formatted(digest("twin"))).expect(200);
-
-        assertThat(api.get("exchanges/%2F/ring").json().path("arguments")).hasSize(1);
-        assertThat(api.get("rings/%2F/ring").json().path("bucket_count").asInt())
-                .isEqualTo(2);
-        assertThat(api.get("exchanges/%2F/front/bindings/source").json()).isEmpty();
-        assertThat(arriving(channel, "amq.topic")).isEqualTo(20);
-        assertRefused(() -> connection.createChannel().exchangeDeclare("ring", "topic"), "inequivalent arg 'type'");
-    }
-
-    @Test
-    void aSkippedFileReplacesNoExchange() throws Exception {
-        Path file = Files.writeString(folder.resolve("definitions.json"), """
-                {"exchanges": [{"vhost": "/", "name": "ring", "type": "direct", "durable": false}]}
-                """);
-        String[] settings = {"load_definitions = " + file, "definitions.skip_if_unchanged = true"};
-        Channel channel = restart(settings);
-        channel.exchangeDelete("ring");
-        channel.exchangeDeclare("ring", RING);
-        channel.queueDeclare("a", true, false, false, null);
-        channel.queueBind("a", "ring", "5");
-        String digest = digest("ring");
-
-        restart(settings);
+        restart("load_definitions = " + Files.writeString(folder.resolve("file.json"), FILE));
 
         assertThat(digest("ring")).isEqualTo(digest);
     }
 
     @Test
-    void aFileIsAppliedWhenItChangesTheExchangeAndMayBeSkippedOtherwise() throws Exception {
-        String definitions = """
-                {"exchanges": [{"vhost": "/", "name": "ring", "type": "%s", "durable": false}],
-                 "queues": [{"vhost": "/", "name": "a"}, {"vhost": "/", "name": "b"},
-                            {"vhost": "/", "name": "c"}, {"vhost": "/", "name": "d"}],
-                 "bindings": [{"vhost": "/", "source": "ring", "destination": "a", "routing_key": "10"}]}
-                """;
-        Path file = Files.writeString(folder.resolve("definitions.json"), definitions.formatted("direct"));
-        String[] settings = {"load_definitions = " + file, "definitions.skip_if_unchanged = true"};
-        assertThat(arriving(restart(settings), "ring")).isZero();
+    void exchangesThatLoseAllTheirBindingsAreDeletedSoThatAPublisherGets404() throws Exception {
+        Channel before = restart();
+        declareWithTransientQueue(before, "ring");
+        before.exchangeDeclare("front", "fanout");
+        before.exchangeBind("ring", "front", "");
 
-        Files.writeString(file, definitions.formatted(RING));
+        Channel channel = restart();
 
-        assertThat(arriving(restart(settings), "ring")).isEqualTo(20);
-        assertThat(arriving(restart(settings), "ring")).isEqualTo(20);
+        api.get("exchanges/%2F/ring").expect(404);
+        assertThatThrownBy(() -> arriving(channel, "front")).hasMessageContaining("no exchange 'front'");
+        declareWithTransientQueue(connection.createChannel(), "ring");
+        connection.createChannel().exchangeDeclarePassive("ring");
+    }
+
+    private static void declareWithTransientQueue(Channel channel, String ring) throws IOException {
+        channel.exchangeDeclare(ring, RING);
+        channel.queueDeclare("transient", false, false, false, null);
+        channel.queueBind("transient", ring, "1");
+    }
+
+    @Test
+    void anExchangeStaysIfItHasLostNothingOrSomethingDependsOnIt() throws Exception {
+        Channel channel = restart();
+        declareWithTransientQueue(channel, "behind durable");
+        channel.exchangeBind("behind durable", "amq.fanout", "");
+        channel.exchangeDeclare("durable", RING, true);
+        channel.queueBind("transient", "durable", "1");
+        channel.exchangeDeclare("delayed", "x-delayed-message", false, false, Map.of("x-delayed-type", "fanout"));
+        channel.queueBind("transient", "delayed", "");
+        channel.exchangeDeclare("unbound", "fanout");
+        channel.exchangeDeclare("tapped", "fanout");
+        channel.queueBind(channel.queueDeclare("tap", false, false, true, null).getQueue(), "tapped", "");
+
+        restart();
+
+        assertThat(api.get("exchanges/%2F").json().findValuesAsText("name"))
+                .contains("behind durable", "durable", "delayed", "unbound", "tapped");
+    }
+
+    @Test
+    void onlyAnAcceptedDeclarationEndsThePassive404AlsoInAPipeline() throws Exception {
+        declareIfMissing(restart());
+        Channel channel = restart();
+
+        assertRefused(() -> connection.createChannel().exchangeDeclare("ring", "direct"), "inequivalent arg 'type'");
+        assertMissing(connection.createChannel());
+
+        channel.exchangeDeclareNoWait("first", "direct", false, false, false, null);
+        channel.exchangeDeclareNoWait("second", "direct", false, false, false, null);
+        channel.exchangeDeclareNoWait("ring", RING, false, false, false, null);
+        channel.exchangeDeclarePassive("ring");
     }
 }

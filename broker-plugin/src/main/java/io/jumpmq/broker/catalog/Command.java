@@ -78,7 +78,7 @@ public sealed interface Command {
 
     /**
      * Declares an exchange, or gives an existing transient one of that type the declaration's flags and {@linkplain
-     * ExchangeRecord#redeclaredBy settings}. Only {@link LeftoverExchanges} issues this command.
+     * ExchangeRecord#redeclaredBy settings}. No node issues this command, but stored logs contain it.
      */
     record RedeclareExchange(DeclareExchange declaration) implements InVirtualHost {
         @Override

@@ -79,7 +79,7 @@ public final class ExchangeRecord implements Destination {
     }
 
     /** The arguments that a declaration can change in place: the settings, and those that have no effect. The router was built from the others. */
-    Set<String> changeableBy(Command.DeclareExchange declare) {
+    private Set<String> changeableBy(Command.DeclareExchange declare) {
         Set<String> names = new TreeSet<>(SETTINGS);
         for (FieldTable arguments : List.of(arguments(), declare.arguments())) {
             IgnoredSettings.ofExchange(type(), routingType, arguments).forEach(ignored -> names.add(ignored.key()));
@@ -88,20 +88,15 @@ public final class ExchangeRecord implements Destination {
     }
 
     /** Whether a declaration omits one of the arguments from which the router was built. */
-    boolean routesByMoreThan(Command.DeclareExchange declare) {
+    private boolean routesByMoreThan(Command.DeclareExchange declare) {
         Set<String> changeable = changeableBy(declare);
         return arguments().toMap().keySet().stream()
                 .anyMatch(name -> !declare.arguments().has(name) && !changeable.contains(name));
     }
 
-    /** Whether clients rely on a declaration that is not their own, so that it belongs to no incarnation of a node. */
-    boolean isShared() {
-        return home().equals(Incarnation.UNKNOWN);
-    }
-
     /**
      * The changes that give it a declaration's flags and {@linkplain #changeableBy changeable arguments}. A declaration that
-     * omits another argument only makes it {@linkplain #isShared shared}.
+     * omits another argument only clears its {@link #home}.
      */
     public List<Change> redeclaredBy(Command.DeclareExchange declare) {
         boolean shares = routesByMoreThan(declare);
@@ -173,7 +168,7 @@ public final class ExchangeRecord implements Destination {
 
     /**
      * The node, with its incarnation, on which the exchange was declared; {@link Incarnation#UNKNOWN} for a predeclared
-     * or {@linkplain #isShared shared} exchange.
+     * exchange, and for some that were {@linkplain #redeclaredBy redeclared}.
      */
     public Incarnation home() {
         return declared.home();

@@ -262,6 +262,11 @@ public final class QueueRecord implements Destination {
         return declared.isRecoverable();
     }
 
+    /** Whether the queue is gone once its node runs as this incarnation. */
+    public boolean endsBefore(Incarnation next) {
+        return !isRecoverable() && leaderNode().endedBefore(next);
+    }
+
     public boolean autoDelete() {
         return declared.autoDelete();
     }

@@ -3,7 +3,6 @@ package io.jumpmq.management.definitions;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.log.Authors;
-import io.jumpmq.broker.heap.HeapFullException;
 import io.jumpmq.management.api.access.AccessResources;
 import io.jumpmq.management.api.access.TopicPermissionResources;
 import io.jumpmq.management.api.access.UserLimitResources;
@@ -122,8 +121,6 @@ final class DefinitionImport {
             add(element, element.fields(), user);
         } catch (HttpError e) {
             refuse(element, e.reason());
-        } catch (HeapFullException e) {
-            throw HttpError.of(e); // The element is not at fault.
         } catch (AmqpException e) {
             refuse(element, String.valueOf(e.getMessage()));
         }
@@ -150,7 +147,7 @@ final class DefinitionImport {
             case PARAMETERS -> addParameter(element, fields, user);
             case POLICIES -> policies.add(element, fields, false);
             case QUEUES -> queues.add(element, fields);
-            case EXCHANGES -> exchanges.add(element, fields, user);
+            case EXCHANGES -> exchanges.add(element, fields);
             case BINDINGS -> exchanges.addBinding(element, fields);
             case RINGS -> rings.add(element, fields);
         }

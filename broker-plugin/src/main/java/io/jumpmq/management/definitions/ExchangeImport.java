@@ -38,7 +38,7 @@ final class ExchangeImport {
         this.buffers = buffers;
     }
 
-    void add(ImportElement element, Fields fields, String user) {
+    void add(ImportElement element, Fields fields) {
         ObjectName exchange = ObjectName.exchange(element.vhost(), element.objectName("name"));
         if (exchange.name().equals(RABBITMQ_LOG)) {
             // RabbitMQ declares and exports it unasked, so only a binding to it makes the import incomplete.
@@ -68,18 +68,12 @@ final class ExchangeImport {
                 plan.node().broker().operator());
         plan.declare(exchange);
         ExchangeRecord existing = plan.existingExchange(exchange);
-        boolean isLeftover = plan.declaresLeftover(given);
-        if (plan.isStartup() && existing != null && !isLeftover) {
+        if (plan.isStartup() && existing != null) {
             keep(element, given, routingType, existing);
             return;
         }
         Command.DeclareExchange declare =
                 routingType.equals(ConsistentHashExchange.NAME) ? rings.declaration(element, given) : given;
-        boolean isReplaced = isLeftover && plan.replaceLeftover(declare, user);
-        if (plan.isStartup() && existing != null && !isReplaced) {
-            keep(element, given, routingType, existing);
-            return;
-        }
         element.warn(IgnoredSettings.ofExchange(type, routingType, declare.arguments()));
         if (existing == null && routingType.equals(MODULUS) && plan.isRabbitMqExport() && plan.applies()) {
             element.warn(MODULUS_ORDER);

@@ -1,15 +1,12 @@
 package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.catalog.log.LeftoverReplacements;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
-import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -17,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** What an import has decided about the elements that it has read so far. Nothing changes until it is carried out. */
@@ -47,9 +43,6 @@ final class ImportPlan {
     /** The queues and exchanges that are kept although they differ from the file. */
     private final Set<ObjectName> kept = new HashSet<>();
 
-    /** Null until the file declares a leftover exchange, and again once the plan is carried out. */
-    private @Nullable LeftoverReplacements replacements;
-
     /**
      * Begins a plan.
      *
@@ -71,36 +64,8 @@ final class ImportPlan {
         return node;
     }
 
-    /** The catalog with which the file is compared. It has the result of each {@link #replaceLeftover}. */
     Catalog catalog() {
-        return replacements == null ? node.broker().catalog() : replacements.result();
-    }
-
-    /** Whether the import applies, and this declares a transient exchange that a single node has kept through its restart. */
-    boolean declaresLeftover(Command.DeclareExchange declare) {
-        return applies() && node.broker().commands().declaresLeftover(declare);
-    }
-
-    /**
-     * Returns whether a declaration will change or replace a leftover exchange. The rest of the file is then compared with
-     * the exchange that the file wants, although the broker keeps the old one until the plan is carried out.
-     *
-     * @param user the user who imports; empty at startup
-     * @throws AmqpException if the catalog would refuse the declaration, or the heap has no room to try it out
-     */
-    boolean replaceLeftover(Command.DeclareExchange declare, String user) {
-        if (replacements == null) {
-            replacements = node.broker().commands().newReplacements(user);
-        }
-        LeftoverReplacements trial = replacements;
-        try {
-            return node.broker()
-                    .commands()
-                    .look(unused -> trial.tryOut(declare))
-                    .join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof AmqpException refusal ? refusal : e;
-        }
+        return node.broker().catalog();
     }
 
     /** The number of the cluster's nodes. */
@@ -195,7 +160,6 @@ final class ImportPlan {
      * @throws HttpError if a command is refused; the error names its element, and nothing has changed
      */
     void carryOut(String author) throws RingChangedException {
-        replacements = null;
         if (applies()) {
             new ImportCommands(catalog(), added).carryOut(node.broker().commands(), author);
         }

@@ -108,7 +108,7 @@ final class NodeLifecycle {
         if (catalog.cluster().replicates()) {
             changes.addAll(cleared(now.node())
                     .starting(now)
-                    .editAll(queue -> !endsBefore(queue, now), draft -> draft.restarted(now.node()))
+                    .editAll(queue -> !queue.endsBefore(now), draft -> draft.restarted(now.node()))
                     .changes());
         }
         return changes;
@@ -119,7 +119,7 @@ final class NodeLifecycle {
         List<Change> staying = new ArrayList<>();
         for (VirtualHost vhost : catalog.inOrder()) {
             vhost.queuesInOrder().stream()
-                    .filter(queue -> endsBefore(queue, next))
+                    .filter(queue -> queue.endsBefore(next))
                     .forEach(removal::queue);
             staying.addAll(QueueMoves.withoutEnded(vhost, next));
             removeTransient(vhost, ends, removal);
@@ -127,10 +127,6 @@ final class NodeLifecycle {
         List<Change> changes = removal.changes();
         changes.addAll(staying);
         return changes;
-    }
-
-    private static boolean endsBefore(QueueRecord queue, Incarnation next) {
-        return !queue.isRecoverable() && queue.leaderNode().endedBefore(next);
     }
 
     private ReplicaPlan cleared(NodeId node) {
