@@ -59,8 +59,11 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <commons-math3.version>3.6.1</commons-math3.version>
+    <commons-text.version>1.15.0</commons-text.version>
     <error-prone.version>2.42.0</error-prone.version>
+    <fastcsv.version>4.4.0</fastcsv.version>
     <guava.version>33.8.0-jre</guava.version>
     <hash4j.version>0.31.0</hash4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -235,9 +238,24 @@
         <version>${picocli.version}</version>
       </dependency>
       <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-math3</artifactId>
         <version>${commons-math3.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-text</artifactId>
+        <version>${commons-text.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -467,6 +485,36 @@
                   <include>org/apache/commons/math3/exception/**</include>
                   <include>org/apache/commons/math3/special/**</include>
                   <include>org/apache/commons/math3/util/**</include>
+                </includes>
+              </filter>
+              <filter>
+                <!-- The broker needs only an edit distance, which uses no class of Commons Lang. -->
+                <artifact>org.apache.commons:commons-text</artifact>
+                <includes>
+                  <include>META-INF/*.txt</include>
+                  <include>org/apache/commons/text/similarity/**</include>
+                </includes>
+              </filter>
+              <filter>
+                <artifact>org.apache.commons:commons-lang3</artifact>
+                <includes>
+                  <include>META-INF/*.txt</include>
+                </includes>
+              </filter>
+              <filter>
+                <!-- For PEM, ASN.1, certificates and encrypted private keys. The provider skips missing algorithms. -->
+                <artifact>org.bouncycastle:*</artifact>
+                <includes>
+                  <include>META-INF/LICENSE.md</include>
+                  <include>%regex[org/bouncycastle/(asn1|cert|crypto|jcajce|math/ec|operator|pkcs)/[^/]+]</include>
+                  <include>%regex[org/bouncycastle/asn1/(anssi|cryptopro|gm|misc|nist|pkcs|sec|teletrust|x500|x509|x9)/.+]</include>
+                  <include>%regex[org/bouncycastle/.+/(.+ObjectIdentifiers|[CG]CMParameters).class]</include>
+                  <include>%regex[org/bouncycastle/crypto/(constraints|digests|engines|fpe|generators|io)/.+]</include>
+                  <include>%regex[org/bouncycastle/crypto/(macs|modes|paddings|params|util)/.+]</include>
+                  <include>%regex[org/bouncycastle/jcajce/(interfaces|io|spec|util|provider/(config|digest|kdf|symmetric|util))/.+]</include>
+                  <include>%regex[org/bouncycastle/jce/(provider/BouncyCastle|spec/).+]</include>
+                  <include>%regex[org/bouncycastle/.+KeyFactorySpi.+]</include>
+                  <include>%regex[org/bouncycastle/(internal|math/(ec/endo|raw)|openssl|pkcs/jcajce|util)/.+]</include>
                 </includes>
               </filter>
             </filters>

@@ -123,10 +123,21 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- Loaded only for private keys that Java cannot read: PKCS #1, SEC 1 and encrypted ones. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>de.siegmar</groupId>
+      <artifactId>fastcsv</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-text</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -140,6 +151,10 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jdk8</artifactId>
     </dependency>
     <dependency>
       <groupId>com.rabbitmq</groupId>
@@ -312,21 +327,6 @@
                     <exclude>%regex[org/jctools/(maps/|.+/(unpadded/|Mpmc|Sp[ms]c)|queues/(Base|Mpsc)).*]</exclude>
                     <exclude>%regex[org/(roaringbitmap/art|wildfly/common/iteration|xnio/streams)/.*]</exclude>
                   </excludes>
-                </filter>
-                <filter>
-                  <!-- What KeyFormats needs to parse and decrypt private keys. The provider skips missing algorithms. -->
-                  <artifact>org.bouncycastle:*</artifact>
-                  <includes>
-                    <include>%regex[org/bouncycastle/(asn1|crypto|jcajce|math/ec|operator|pkcs)/[^/]+]</include>
-                    <include>%regex[org/bouncycastle/asn1/(anssi|cryptopro|gm|misc|nist|pkcs|sec|teletrust|x509|x9)/.+]</include>
-                    <include>%regex[org/bouncycastle/.+/(.+ObjectIdentifiers|[CG]CMParameters).class]</include>
-                    <include>%regex[org/bouncycastle/crypto/(constraints|digests|engines|fpe|generators|io)/.+]</include>
-                    <include>%regex[org/bouncycastle/crypto/(macs|modes|paddings|params|util)/.+]</include>
-                    <include>%regex[org/bouncycastle/jcajce/(interfaces|io|spec|util|provider/(config|digest|kdf|symmetric|util))/.+]</include>
-                    <include>%regex[org/bouncycastle/jce/(provider/BouncyCastle|spec/).+]</include>
-                    <include>%regex[org/bouncycastle/.+KeyFactorySpi.+]</include>
-                    <include>%regex[org/bouncycastle/(internal|math/(ec/endo|raw)|openssl|pkcs/jcajce|util)/.+]</include>
-                  </includes>
                 </filter>
               </filters>
               <transformers>

@@ -107,12 +107,16 @@
                   <shadedPattern>io.jumpmq.shaded.org.HdrHistogram</shadedPattern>
                 </relocation>
                 <relocation>
-                  <pattern>org.apache.commons.math3</pattern>
-                  <shadedPattern>io.jumpmq.shaded.org.apache.commons.math3</shadedPattern>
+                  <pattern>org.apache.commons</pattern>
+                  <shadedPattern>io.jumpmq.shaded.org.apache.commons</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>org.apache.qpid</pattern>
                   <shadedPattern>io.jumpmq.shaded.org.apache.qpid</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.bouncycastle</pattern>
+                  <shadedPattern>io.jumpmq.shaded.org.bouncycastle</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>org.jboss</pattern>
@@ -151,6 +155,9 @@
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                   <resource>META-INF/LICENSE.txt</resource>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                  <resource>META-INF/LICENSE.md</resource>
                 </transformer>
               </transformers>
             </configuration>

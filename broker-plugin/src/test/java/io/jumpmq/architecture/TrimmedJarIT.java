@@ -25,7 +25,7 @@ class TrimmedJarIT {
     /** A class of a trimmed library, as class files name it, also for reflection. */
     private static final Pattern LIBRARY_CLASS =
             Pattern.compile("(com.(dynatrace|nimbusds)|io.(micrometer|netty|prometheus|smallrye|undertow)"
-                    + "|org.(jboss|jctools|roaringbitmap|wildfly|xnio))[\\w./$]+");
+                    + "|org.(apache.commons.(lang3|text)|jboss|jctools|roaringbitmap|wildfly|xnio))[\\w./$]+");
 
     @Test
     void hasEveryLibraryClassThatTheBrokerCanReach() throws IOException {
