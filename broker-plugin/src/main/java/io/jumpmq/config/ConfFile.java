@@ -123,8 +123,8 @@ final class ConfFile {
         String[] keyAndRest = line.text().split("=", 2);
         String key = unpadded(keyAndRest[0]);
         String written = value(keyAndRest[1]);
-        if (line.strayColumn() > 0 && (key + written).contains("\uFFFD")) {
-            problems.error(where + ": column " + line.strayColumn() + " is not UTF-8: save the file as UTF-8");
+        if ((key + written).contains(TextFile.UNDECODABLE)) {
+            problems.error(where + ": this line " + TextFile.NOT_UTF_8);
             return;
         }
         warnIfDeceptive(where + ": the value of " + Secrets.hidden(key), written);

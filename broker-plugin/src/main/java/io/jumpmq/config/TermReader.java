@@ -1,5 +1,6 @@
 package io.jumpmq.config;
 
+import io.jumpmq.text.TextFile;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,7 +156,11 @@ final class TermReader {
 
     private boolean take(Pattern pattern) {
         skipBlanks();
-        return advance(pattern);
+        boolean found = advance(pattern);
+        if (found && token.group().contains(TextFile.UNDECODABLE)) {
+            throw error("a value " + TextFile.NOT_UTF_8);
+        }
+        return found;
     }
 
     private void skipBlanks() {

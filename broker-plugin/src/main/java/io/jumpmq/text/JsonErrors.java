@@ -8,6 +8,8 @@ public final class JsonErrors {
     public static String reason(String message) {
         if (message.contains("ALLOW_COMMENTS") || message.startsWith("Unexpected character ('#'")) {
             return "JSON has no comments";
+        } else if (message.startsWith("Invalid UTF-")) {
+            return "the text " + TextFile.NOT_UTF_8;
         } else if (message.startsWith("Trailing token")) {
             return "more text follows the end of the document";
         }

@@ -1,102 +1,98 @@
 package io.jumpmq.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.apache.commons.io.ByteOrderMark.UTF_16BE;
+import static org.apache.commons.io.ByteOrderMark.UTF_16LE;
+import static org.apache.commons.io.ByteOrderMark.UTF_32BE;
+import static org.apache.commons.io.ByteOrderMark.UTF_32LE;
 
+import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Arrays;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.Charset;
+import java.nio.charset.CodingErrorAction;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.input.BOMInputStream;
+import org.apache.commons.io.input.ProxyReader;
 
-/** Text that is read line by line, in the encodings of {@link TextFile}: standard input, and files of any size. */
+/** Decodes text, and reads it line by line: standard input, and files of any size. */
 public final class TextStream {
-    /**
-     * Receives a line as UTF-8 bytes, which may include invalid ones, without the line ending. The bytes are valid only
-     * during the call.
-     */
+    /** Receives a line without its end. It may contain {@link TextFile#UNDECODABLE}. */
     @FunctionalInterface
     public interface LineHandler {
-        void line(byte[] bytes, int offset, int length);
+        void line(String text) throws IOException;
     }
 
-    private static final int MAX_LINE_BYTES = 1 << 20;
-    private static final byte[] MARK = Encodings.MARK.getBytes(UTF_8);
+    private static final int MAX_LINE_LENGTH = 1 << 20;
+    private static final int BUFFER = 8192;
 
     private TextStream() {}
 
+    /** Decodes UTF-8, or the encoding that a byte order mark names. See also {@link TextFile#UNDECODABLE}. */
+    static Reader decode(InputStream source) throws IOException {
+        BOMInputStream in = BOMInputStream.builder()
+                .setInputStream(source)
+                .setByteOrderMarks(ByteOrderMark.UTF_8, UTF_16LE, UTF_16BE, UTF_32LE, UTF_32BE)
+                .get();
+        Charset charset = in.hasBOM() ? Charset.forName(in.getBOMCharsetName()) : UTF_8;
+        return new InputStreamReader(
+                in,
+                charset.newDecoder().onMalformedInput(CodingErrorAction.REPLACE).replaceWith(TextFile.UNDECODABLE));
+    }
+
     /**
-     * Reads one line, such as a password, without waiting for further input.
+     * Reads one line, such as a password. It decodes only the bytes that have arrived with that line, because a terminal
+     * may never send more.
      *
      * @return an empty string at the end of the input
-     * @throws TextException if the line is not UTF-8
+     * @throws TextException if the line has undecodable bytes
      */
-    public static String firstLine(InputStream source) throws IOException {
-        InputStream in = Encodings.asUtf8(source);
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        for (int next = in.read(); next >= 0 && next != '\n' && next != '\r'; next = in.read()) {
-            requireShort(line.size());
-            line.write(next);
+    public static String firstLine(InputStream in) throws IOException {
+        ByteArrayOutputStream arrived = new ByteArrayOutputStream();
+        for (int next = in.read(); next >= 0; next = next == '\n' ? -1 : in.read()) {
+            arrived.write(next);
+            requireShort(arrived.size());
         }
-        return TextFile.Line.of(1, line.toByteArray()).strictText();
+        arrived.writeBytes(in.readNBytes(Math.min(in.available(), BUFFER)));
+        return TextFile.of(arrived.toByteArray()).firstLine();
     }
 
     /**
-     * Reads all lines. They end with LF or CR LF, and the last needs no end. A lone CR is data, except in input that
-     * has no LF at all, or none in its first megabyte.
+     * Reads all lines. They end with LF, CR LF or CR, and the last needs no end.
+     *
+     * @throws TextException if a line is too long
      */
     public static void forEachLine(InputStream source, LineHandler handler) throws IOException {
-        InputStream in = Encodings.asUtf8(source);
-        byte[] buffer = new byte[MAX_LINE_BYTES];
-        byte separator = '\n';
-        boolean first = true;
-        int end = 0;
-        int read = 0;
-        while (read >= 0) {
-            requireShort(end);
-            int scanned = end;
-            read = in.read(buffer, end, buffer.length - end);
-            end += Math.max(read, 0);
-            int start = split(buffer, scanned, end, separator, handler);
-            if (first && start == 0 && (read < 0 || end == buffer.length)) {
-                separator = '\r';
-                start = split(buffer, 0, end, separator, handler);
-            }
-            if (start > 0) {
-                first = false;
-                end -= start;
-                System.arraycopy(buffer, start, buffer, 0, end);
-            }
-        }
-        if (end > 1 || (end == 1 && buffer[0] != TextFile.END_OF_FILE)) {
-            deliver(buffer, 0, end, handler);
+        LineLimit limit = new LineLimit(decode(source));
+        BufferedReader in = new BufferedReader(limit, BUFFER);
+        for (String line = in.readLine(); line != null; line = in.readLine()) {
+            limit.sinceLastLine = 0;
+            requireShort(line.length());
+            handler.line(line);
         }
     }
 
-    /**
-     * Passes each complete line between the offsets {@code from} and {@code end} to the handler, and returns the offset
-     * of the incomplete rest.
-     */
-    private static int split(byte[] buffer, int from, int end, byte separator, LineHandler handler) {
-        int start = 0;
-        for (int i = from; i < end; i++) {
-            if (buffer[i] == separator) {
-                deliver(buffer, start, i, handler);
-                start = i + 1;
-            }
-        }
-        return start;
-    }
+    /** Stops a line that never ends before it fills the heap. */
+    private static final class LineLimit extends ProxyReader {
+        private int sinceLastLine;
 
-    private static void deliver(byte[] buffer, int start, int end, LineHandler handler) {
-        boolean marked =
-                end - start >= MARK.length && Arrays.equals(buffer, start, start + MARK.length, MARK, 0, MARK.length);
-        int from = marked ? start + MARK.length : start;
-        int to = end > from && buffer[end - 1] == '\r' ? end - 1 : end;
-        handler.line(buffer, from, to - from);
+        LineLimit(Reader in) {
+            super(in);
+        }
+
+        @Override
+        protected void afterRead(int count) throws TextException {
+            sinceLastLine += count;
+            requireShort(sinceLastLine - BUFFER); // The last buffer may hold further lines.
+        }
     }
 
     private static void requireShort(int length) throws TextException {
-        if (length >= MAX_LINE_BYTES) {
-            throw new TextException("a line is longer than the limit of " + MAX_LINE_BYTES + " bytes");
+        if (length > MAX_LINE_LENGTH) {
+            throw new TextException("a line is longer than the limit of " + MAX_LINE_LENGTH + " characters");
         }
     }
 }

@@ -1,6 +1,6 @@
 /**
- * The one reader of text that users save or type: configuration, definitions, ring files, keys, passwords, secrets and
- * PEM. It handles byte order marks, UTF-16, line ends and bytes that are not UTF-8. Stateless; any thread.
+ * The one reader of text that users save or type: configuration, keys, passwords, secrets and PEM. JSON goes to Jackson
+ * as bytes instead. The package also has the wording that error messages share. Stateless; any thread.
  */
 @NullMarked
 package io.jumpmq.text;

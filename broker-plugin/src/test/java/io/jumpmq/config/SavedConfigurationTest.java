@@ -50,7 +50,17 @@ class SavedConfigurationTest {
                         .errors())
                 .singleElement()
                 .asString()
-                .endsWith("conf:3: column 17 is not UTF-8: save the file as UTF-8");
+                .endsWith("conf:3: this line is not UTF-8: save the file as UTF-8");
+    }
+
+    @Test
+    void invalidUtf8InErlangsFormatMattersOnlyOutsideComments() throws IOException {
+        Files.writeString(
+                folder.resolve("advanced.config"), "% Grüße\n[{rabbit, [\n{cluster_name, \"süd\"}]}].", ISO_8859_1);
+        assertThat(read("").errors())
+                .singleElement()
+                .asString()
+                .endsWith("advanced.config: line 3: a value is not UTF-8: save the file as UTF-8");
     }
 
     @Test

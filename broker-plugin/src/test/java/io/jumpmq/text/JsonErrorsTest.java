@@ -1,5 +1,6 @@
 package io.jumpmq.text;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.management.http.Json;
@@ -19,6 +20,8 @@ class JsonErrorsTest {
         {"a": 1       | line 1)
         """)
     void anErrorNamesTheMistakeAndNoParserFeature(String text, String reason) {
-        assertThatThrownBy(() -> Json.object(text)).hasMessageEndingWith(reason).hasMessageNotContaining("Feature");
+        assertThatThrownBy(() -> Json.object(text.getBytes(UTF_8)))
+                .hasMessageEndingWith(reason)
+                .hasMessageNotContaining("Feature");
     }
 }

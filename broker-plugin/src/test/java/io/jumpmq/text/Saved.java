@@ -13,7 +13,6 @@ public enum Saved {
     UTF_8_MARKED("UTF-8", "\uFEFF", "\r\n"),
     UTF_16_LITTLE("UTF-16LE", "\uFEFF", "\r\n"),
     UTF_16_BIG("UTF-16BE", "\uFEFF", "\n"),
-    UTF_16_UNMARKED("UTF-16LE", "", "\r\n"),
     UTF_32("UTF-32LE", "\uFEFF", "\r\n");
 
     private final String charset;

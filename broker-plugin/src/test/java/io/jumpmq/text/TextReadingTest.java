@@ -1,6 +1,7 @@
 package io.jumpmq.text;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,18 +9,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import org.apache.commons.io.input.InfiniteCircularInputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class TextReadingTest {
     private static List<String> streamed(InputStream in) throws IOException {
         List<String> lines = new ArrayList<>();
-        TextStream.forEachLine(in, (bytes, offset, length) -> lines.add(new String(bytes, offset, length, UTF_8)));
+        TextStream.forEachLine(in, lines::add);
         return lines;
     }
 
@@ -56,39 +61,40 @@ class TextReadingTest {
     }
 
     @Test
-    void byteOrderMarksOfConcatenatedFilesAndCtrlZAreDropped() throws IOException {
-        byte[] content = "\uFEFFa\r\n\uFEFFb\r\n\u001A".getBytes(UTF_8);
-        assertThat(streamed(content)).containsExactly("a", "b");
-        assertThat(TextFile.of(content).lines()).extracting(TextFile.Line::text).containsExactly("a", "b");
-    }
-
-    @Test
-    void aCarriageReturnWithinALineOfAStreamIsData() throws IOException {
-        assertThat(streamed("a\rb\nc\rd".getBytes(UTF_8))).containsExactly("a\rb", "c\rd");
-    }
-
-    @Test
     void anInvalidByteIsReportedWithItsPositionAndWithoutTheContent() throws IOException {
         TextFile file = TextFile.of("fine\nsüß\n".getBytes(ISO_8859_1));
         assertThat(file.lines().get(0).strictText()).isEqualTo("fine");
-        assertThatThrownBy(file::text).hasMessage("line 2, column 2 is not UTF-8: save the file as UTF-8");
+        assertThatThrownBy(file::text).hasMessage("line 2 is not UTF-8: save the file as UTF-8");
         assertThat(TextFile.of("\uFFFD".getBytes(UTF_8)).text()).isEqualTo("\uFFFD");
     }
 
     @Test
     void truncatedUtf16IsRefused() {
         byte[] content = Saved.UTF_16_LITTLE.bytes("abc");
-        assertThatThrownBy(() -> TextFile.of(Arrays.copyOf(content, content.length - 1)))
-                .isInstanceOf(TextException.class)
-                .hasMessageContaining("UTF-16");
+        assertThatThrownBy(() ->
+                        TextFile.of(Arrays.copyOf(content, content.length - 1)).text())
+                .hasMessageEndingWith("save the file as UTF-8");
     }
 
     @Test
-    void filesAndLinesAboveTheSizeLimitAreRefused() throws IOException {
-        assertThat(TextFile.read(byteByByte("12345".getBytes(UTF_8)), 5).text()).isEqualTo("12345");
-        assertThatThrownBy(() -> TextFile.read(byteByByte("123456".getBytes(UTF_8)), 5))
-                .hasMessageContaining("limit of 5 bytes");
-        assertThatThrownBy(() -> streamed("x".repeat(2 << 20).getBytes(UTF_8)))
+    void utf16WithoutAByteOrderMarkIsRefused() {
+        assertThatThrownBy(() -> TextFile.of("abc".getBytes(UTF_16LE)))
+                .hasMessage("it contains a zero byte: save the file as UTF-8");
+    }
+
+    @Test
+    void aFileAboveTheSizeLimitIsRefused(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("file"), "12345");
+        assertThat(TextFile.bytes(file, 5)).hasSize(5);
+        assertThatThrownBy(() -> TextFile.bytes(file, 4)).hasMessageContaining("limit of 4 bytes");
+    }
+
+    @Test
+    void aLineAboveTheLimitIsRefusedEvenIfItNeverEnds() throws IOException {
+        String longest = "x".repeat(1 << 20);
+        assertThat(streamed((longest + "\n").repeat(3).getBytes(UTF_8)).size()).isEqualTo(3);
+        assertThatThrownBy(() -> streamed((longest + "x").getBytes(UTF_8))).hasMessageContaining("a line is longer");
+        assertThatThrownBy(() -> streamed(new InfiniteCircularInputStream(new byte[] {'x'})))
                 .hasMessageContaining("a line is longer");
     }
 

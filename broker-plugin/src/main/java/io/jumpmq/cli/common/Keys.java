@@ -2,7 +2,7 @@ package io.jumpmq.cli.common;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.jumpmq.text.TextException;
+import io.jumpmq.text.TextFile;
 import io.jumpmq.text.TextStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,16 +11,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Reads keys, one per line, as the bytes that a broker would hash. {@link TextStream} finds the lines and converts
- * UTF-16 to UTF-8; no other byte is changed.
- */
+/** Reads keys, one per line, as the UTF-8 bytes that a broker would hash. */
 public final class Keys {
     /** Receives a key's bytes, which are valid only during the call. */
     @FunctionalInterface
     public interface Taker {
         void take(byte[] bytes, int offset, int length);
     }
+
+    /** Receives a line and its number, from 1. */
+    @FunctionalInterface
+    public interface LineTaker {
+        void take(long line, String text) throws IOException;
+    }
+
+    private static final String REMEDY = "save the file as UTF-8, or pass binary keys in hexadecimal with --hex";
 
     private Keys() {}
 
@@ -32,19 +37,28 @@ public final class Keys {
     }
 
     /**
-     * Reads keys.
+     * Reads keys from standard input.
      *
      * @return notes for the user about lines that may not be the intended keys
      */
-    public static List<String> read(InputStream in, Taker taker) throws IOException {
-        Lines lines = new Lines(taker);
+    public static List<String> read(InputStream in, Taker taker) {
+        Notes notes = new Notes();
         try {
-            TextStream.forEachLine(in, lines);
-        } catch (TextException e) {
-            throw new UsageException("cannot read the keys (one per line): " + e.getMessage());
+            forEachLine(in, (line, key) -> {
+                byte[] bytes = notes.bytesOf(line, key);
+                taker.take(bytes, 0, bytes.length);
+            });
+        } catch (IOException e) {
+            throw new UsageException("cannot read the keys on standard input: " + e.getMessage());
         }
+        return notes.list();
+    }
+
+    /** Reads the lines of a key file, except blank lines after the last key, where editors leave them. */
+    public static void forEachLine(InputStream in, LineTaker taker) throws IOException {
+        Lines lines = new Lines(taker);
+        TextStream.forEachLine(in, lines);
         lines.end();
-        return lines.notes.list();
     }
 
     /** Wraps a taker so that each line is first decoded from hexadecimal. */
@@ -61,43 +75,38 @@ public final class Keys {
         };
     }
 
-    /**
-     * Turns lines into keys. A blank line is the empty key, except after the last key, where editors leave such lines.
-     */
+    /** Numbers the lines, and holds blank ones back until another line follows. */
     private static final class Lines implements TextStream.LineHandler {
-        private final Taker taker;
-
-        private final Notes notes = new Notes();
-
+        private final LineTaker taker;
         private long line;
         private long lastKeyLine;
 
-        Lines(Taker taker) {
+        Lines(LineTaker taker) {
             this.taker = taker;
         }
 
         @Override
-        public void line(byte[] bytes, int offset, int length) {
+        public void line(String text) throws IOException {
             line++;
-            if (length > 0) {
+            if (text.indexOf(0) >= 0) {
+                throw new IOException("line " + line + " contains a zero byte: " + REMEDY);
+            } else if (!text.isEmpty()) {
                 takeBlanksUpTo(line - 1);
-                notes.inspect(line, bytes, offset, length);
-                taker.take(bytes, offset, length);
+                taker.take(line, text);
                 lastKeyLine = line;
             }
         }
 
         /** Ends the input. If it had only blank lines, each of them counts as the empty key. */
-        void end() {
+        void end() throws IOException {
             if (lastKeyLine == 0) {
                 takeBlanksUpTo(line);
             }
         }
 
-        private void takeBlanksUpTo(long last) {
+        private void takeBlanksUpTo(long last) throws IOException {
             for (long blank = lastKeyLine + 1; blank <= last; blank++) {
-                notes.add(blank, "is blank and counts as the empty key");
-                taker.take(new byte[0], 0, 0);
+                taker.take(blank, "");
             }
         }
     }
@@ -117,34 +126,25 @@ public final class Keys {
         }
 
         /**
-         * Inspects a key that is not empty.
+         * Inspects a key, and returns its bytes.
          *
-         * @throws UsageException if the key contains a zero byte
+         * @throws IOException if the key could not be decoded
          */
-        public void inspect(long line, byte[] bytes, int offset, int length) {
-            boolean ascii = true;
-            for (int i = offset; i < offset + length; i++) {
-                if (bytes[i] == 0) {
-                    throw new UsageException("the key in line " + line
-                            + " contains a zero byte; pass binary keys in hexadecimal with --hex");
-                }
-                ascii &= bytes[i] > 0;
+        public byte[] bytesOf(long line, String key) throws IOException {
+            if (key.contains(TextFile.UNDECODABLE)) {
+                throw new IOException("line " + line + " is not UTF-8: " + REMEDY);
+            } else if (key.isEmpty()) {
+                add(line, "has the empty key");
+            } else if (isInvisible(key.charAt(0)) || isInvisible(key.charAt(key.length() - 1))) {
+                add(line, "begins or ends with white space or an invisible character, which is part of the key");
             }
-            boolean padded = isPadding(bytes[offset]) || isPadding(bytes[offset + length - 1]);
-            if (!ascii) {
-                String key = new String(bytes, offset, length, UTF_8);
-                padded |= isPadding(key.charAt(0)) || isPadding(key.charAt(key.length() - 1));
-                if (key.indexOf('\uFFFD') >= 0) {
-                    firstLines.putIfAbsent("is not UTF-8; its bytes are hashed as they are", line);
-                }
-            }
-            if (padded) {
-                firstLines.putIfAbsent("begins or ends with white space, which is part of the key", line);
-            }
+            return key.getBytes(UTF_8);
         }
 
-        private static boolean isPadding(int character) {
-            return character == '\t' || (character > 0 && Character.isSpaceChar(character));
+        private static boolean isInvisible(char character) {
+            return Character.isSpaceChar(character)
+                    || Character.isISOControl(character)
+                    || Character.getType(character) == Character.FORMAT;
         }
     }
 }

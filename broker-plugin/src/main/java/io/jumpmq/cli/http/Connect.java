@@ -169,8 +169,7 @@ public final class Connect {
 
     private static String password(Path file) {
         try {
-            List<TextFile.Line> lines = TextFile.read(file).lines();
-            return lines.isEmpty() ? "" : lines.get(0).strictText();
+            return TextFile.read(file).firstLine();
         } catch (IOException e) {
             throw new IllegalArgumentException("--password-file " + file + " cannot be read: " + TextFile.reason(e), e);
         }

@@ -155,6 +155,7 @@ public final class ManagementClient {
         return ask("PUT", path, document);
     }
 
+    /** Posts a document. A byte array is JSON already, and is sent unchanged. */
     public JsonNode post(String path, Object document) {
         return ask("POST", path, document);
     }
@@ -230,7 +231,7 @@ public final class ManagementClient {
             mayHaveChanged = !method.equals("GET");
             if (body != null) {
                 try (OutputStream out = connection.getOutputStream()) {
-                    out.write(MAPPER.writeValueAsBytes(body));
+                    out.write(body instanceof byte[] json ? json : MAPPER.writeValueAsBytes(body));
                 }
             }
             int status = connection.getResponseCode();

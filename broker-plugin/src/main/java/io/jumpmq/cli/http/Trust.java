@@ -1,6 +1,9 @@
 package io.jumpmq.cli.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.jumpmq.text.TextFile;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -37,14 +40,15 @@ final class Trust {
             context.init(null, factory.getTrustManagers(), null);
             return context.getSocketFactory();
         } catch (IOException e) {
-            throw new IllegalArgumentException("--cacert " + file + " cannot be read", e);
+            throw new IllegalArgumentException("--cacert " + file + " cannot be read: " + TextFile.reason(e), e);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this Java runtime does not support TLS", e);
         }
     }
 
     private static Collection<? extends Certificate> authorities(Path file) throws IOException {
-        try (InputStream in = TextFile.read(file).stream()) {
+        try (InputStream in =
+                new ByteArrayInputStream(TextFile.read(file).lenientText().getBytes(UTF_8))) {
             Collection<? extends Certificate> authorities =
                     CertificateFactory.getInstance("X.509").generateCertificates(in);
             if (!authorities.isEmpty()) {

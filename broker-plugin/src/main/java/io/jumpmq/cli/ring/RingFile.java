@@ -54,8 +54,7 @@ public final class RingFile {
 
     static PinnedRing readWithPins(Path file) {
         try {
-            JsonNode document =
-                    Json.MAPPER.readTree(TextFile.read(file, MAX_BYTES).text());
+            JsonNode document = Json.MAPPER.readTree(TextFile.bytes(file, MAX_BYTES));
             return RabbitMqRingState.matches(document)
                     ? PinnedRing.withoutPins(RabbitMqRingState.parse(document))
                     : parse(document);

@@ -1,8 +1,5 @@
 package io.jumpmq.cli.uniformity;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -27,9 +24,6 @@ enum Delimiter {
     private static final Pattern NUMBER_LAST = Pattern.compile(".* \\d++", Pattern.DOTALL);
     private static final Pattern GAP = Pattern.compile(" {2,}+");
 
-    /** The UTF-8 bytes of the vertical line between the cells of a box. */
-    private static final String BOX_LINE = new String("│".getBytes(UTF_8), ISO_8859_1);
-
     private final char character;
 
     Delimiter(char character) {
@@ -44,7 +38,7 @@ enum Delimiter {
         if (this == space) {
             return splitAtSpaces(row);
         }
-        String piped = this == pipe ? row.replace(BOX_LINE, "|") : "";
+        String piped = this == pipe ? row.replace('│', '|') : "";
         return piped.contains(" | ") || (piped.startsWith("| ") && piped.endsWith(" |"))
                 ? Stream.of(piped.split("\\|", -1)).map(String::trim).toList()
                 : splitUnquoting(row);

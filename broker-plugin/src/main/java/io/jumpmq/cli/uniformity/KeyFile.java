@@ -1,7 +1,5 @@
 package io.jumpmq.cli.uniformity;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.jumpmq.cli.common.Keys;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Streams a file of keys, which is a plain list or a table. It buffers the first lines to decide which. */
 final class KeyFile {
     private static final int SAMPLE_LINES = 1_000;
-    private static final int SAMPLE_BYTES = 1 << 20;
+    private static final int SAMPLE_LENGTH = 1 << 20;
 
     /** Receives a key with its number of messages. The bytes are valid only during the call. */
     interface Taker {
@@ -23,7 +21,8 @@ final class KeyFile {
     private final Function<List<String>, KeyTable.@Nullable Layout> layouts;
     private final Taker taker;
     private final List<String> sample = new ArrayList<>();
-    private int sampleBytes;
+    private final Keys.Notes notes = new Keys.Notes();
+    private int sampleLength;
     private boolean isDecided;
     private @Nullable KeyTable table;
 
@@ -39,31 +38,37 @@ final class KeyFile {
 
     /** Reads the whole file, and returns notes for the user about lines that may not be the intended keys. */
     List<String> read(InputStream in) throws IOException {
-        List<String> notesOnLines = Keys.read(in, this::line);
+        Keys.forEachLine(in, this::line);
         if (!isDecided) {
             decide();
         }
-        return table == null ? notesOnLines : table.end();
+        if (table != null) {
+            table.end();
+        }
+        return notes.list();
     }
 
-    private void line(byte[] bytes, int offset, int length) {
+    private void line(long line, String text) throws IOException {
         if (!isDecided) {
-            sample.add(new String(bytes, offset, length, ISO_8859_1));
-            sampleBytes += length;
-            if (sample.size() == SAMPLE_LINES || sampleBytes >= SAMPLE_BYTES) {
+            sample.add(text);
+            sampleLength += text.length();
+            if (sample.size() == SAMPLE_LINES || sampleLength >= SAMPLE_LENGTH) {
                 decide();
             }
         } else if (table == null) {
-            taker.take(bytes, offset, length, 1);
+            byte[] key = notes.bytesOf(line, text);
+            taker.take(key, 0, key.length, 1);
         } else {
-            table.add(new String(bytes, offset, length, ISO_8859_1));
+            table.add(line, text);
         }
     }
 
-    private void decide() {
+    private void decide() throws IOException {
         KeyTable.Layout layout = layouts.apply(sample);
-        table = layout == null ? null : new KeyTable(layout, taker);
+        table = layout == null ? null : new KeyTable(layout, notes, taker);
         isDecided = true;
-        sample.forEach(line -> line(line.getBytes(ISO_8859_1), 0, line.length()));
+        for (int i = 0; i < sample.size(); i++) {
+            line(i + 1L, sample.get(i));
+        }
     }
 }

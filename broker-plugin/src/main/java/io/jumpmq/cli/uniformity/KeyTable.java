@@ -1,19 +1,17 @@
 package io.jumpmq.cli.uniformity;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.cli.common.Keys;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.ring.RingReport;
+import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Reads the keys and counts of a table, line by line. Each character of a line stands for one byte. */
+/** Reads the keys and counts of a table, line by line. */
 final class KeyTable {
     static final int NO_COLUMN = -1;
 
-    private static final int MAX_ROW_BYTES = 1 << 20;
+    private static final int MAX_ROW_LENGTH = 1 << 20;
     private static final long MAX_MESSAGES = 1_000_000_000_000_000L;
 
     /**
@@ -30,23 +28,19 @@ final class KeyTable {
 
     private final Layout layout;
     private final KeyFile.Taker taker;
-    private final Keys.Notes notes = new Keys.Notes();
+    private final Keys.Notes notes;
     private final StringBuilder row = new StringBuilder();
-    private long line;
     private long rowLine;
     private long messages;
 
-    KeyTable(Layout layout, KeyFile.Taker taker) {
+    KeyTable(Layout layout, Keys.Notes notes, KeyFile.Taker taker) {
         this.layout = layout;
+        this.notes = notes;
         this.taker = taker;
     }
 
-    static String shown(String bytes) {
-        return new String(bytes.getBytes(ISO_8859_1), UTF_8);
-    }
-
-    void add(String text) {
-        if (++line <= layout.shape.firstLine() + 1 && layout.hasHeader) {
+    void add(long line, String text) throws IOException {
+        if (line <= layout.shape.firstLine() + 1 && layout.hasHeader) {
             return;
         }
         boolean continues = !row.isEmpty();
@@ -59,20 +53,18 @@ final class KeyTable {
         if (cells != null) {
             row.setLength(0);
             take(cells);
-        } else if (row.append('\n').length() > MAX_ROW_BYTES) {
-            throw invalid("opens a quote that does not end within " + MAX_ROW_BYTES + " bytes");
+        } else if (row.append('\n').length() > MAX_ROW_LENGTH) {
+            throw invalid("opens a quote that does not end within " + MAX_ROW_LENGTH + " characters");
         }
     }
 
-    /** Ends the input, and returns notes for the user about keys that are probably unintended. */
-    List<String> end() {
+    void end() {
         if (!row.isEmpty()) {
             throw invalid("opens a quote that never ends");
         }
-        return notes.list();
     }
 
-    private void take(List<String> cells) {
+    private void take(List<String> cells) throws IOException {
         if (TableShape.filled(cells) == 0) {
             return;
         } else if (cells.size() != layout.shape.width()) {
@@ -89,12 +81,7 @@ final class KeyTable {
         if (messages > MAX_MESSAGES) {
             throw invalid("takes the sum of the counts above " + MAX_MESSAGES);
         }
-        byte[] bytes = key.getBytes(ISO_8859_1);
-        if (key.isEmpty()) {
-            notes.add(rowLine, "has the empty key");
-        } else {
-            notes.inspect(rowLine, bytes, 0, bytes.length);
-        }
+        byte[] bytes = notes.bytesOf(rowLine, key);
         if (count > 0) {
             taker.take(bytes, 0, bytes.length, count);
         }
@@ -102,7 +89,7 @@ final class KeyTable {
 
     private long count(String cell) {
         if (!COUNT.matcher(cell.strip()).matches()) {
-            throw invalid("has the count '" + RingReport.label(shown(cell))
+            throw invalid("has the count '" + RingReport.label(cell)
                     + "'; write a whole number without separators, or check --count-column and --header");
         }
         return Math.round(Double.parseDouble(cell.replace(',', '.')));

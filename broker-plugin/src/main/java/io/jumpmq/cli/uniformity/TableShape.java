@@ -16,8 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the first lines of a key file look like when they are read as a table. Each character of a line stands for one
- * byte.
+ * What the first lines of a key file look like when they are read as a table.
  *
  * @param firstLine the index of the first row, after any title
  * @param delimiter null for one column that is padded with spaces
@@ -38,7 +37,7 @@ record TableShape(@Nullable Delimiter delimiter, int firstLine, List<List<String
     private static final Pattern ONE_RULE = Pattern.compile("-+ *");
 
     static boolean isDecoration(String line) {
-        return DECORATION.matcher(KeyTable.shown(line)).matches();
+        return DECORATION.matcher(line).matches();
     }
 
     static boolean isNumber(String cell) {
@@ -112,7 +111,7 @@ record TableShape(@Nullable Delimiter delimiter, int firstLine, List<List<String
 
     /** The cells of the first row. */
     List<String> titles() {
-        return rows.get(0).stream().map(cell -> KeyTable.shown(cell).strip()).toList();
+        return rows.get(0).stream().map(String::strip).toList();
     }
 
     /**

@@ -7,8 +7,6 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.node.Node;
-import io.jumpmq.text.TextFile;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,8 +66,8 @@ public final class Definitions {
      */
     public static JsonNode parse(byte[] file) {
         try {
-            return Json.object(TextFile.of(file).text());
-        } catch (IOException | IllegalArgumentException e) {
+            return Json.object(file);
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("invalid definitions: " + e.getMessage(), e);
         }
     }

@@ -110,9 +110,9 @@ public final class Json {
      *
      * @throws IllegalArgumentException saying where and why it does not
      */
-    public static JsonNode object(String text) {
+    public static JsonNode object(byte[] file) {
         try {
-            JsonNode node = MAPPER.readTree(text);
+            JsonNode node = MAPPER.readTree(file);
             if (!node.isObject()) {
                 throw new IllegalArgumentException(
                         node.isMissingNode() ? "the file is empty" : "the file is JSON, but not a JSON object");
@@ -123,6 +123,8 @@ public final class Json {
             String place = at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
             String cause = JsonErrors.reason(e.getOriginalMessage());
             throw new IllegalArgumentException("invalid JSON" + place + ": " + cause, e);
+        } catch (IOException e) {
+            throw new IllegalArgumentException("invalid JSON: " + JsonErrors.reason(String.valueOf(e.getMessage())), e);
         }
     }
 

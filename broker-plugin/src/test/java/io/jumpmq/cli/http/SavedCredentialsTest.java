@@ -116,6 +116,6 @@ class SavedCredentialsTest {
         writeRc("# für = anna\nusername = guest\n".getBytes(ISO_8859_1));
         assertThat(whoami()).isEqualTo("guest");
         writeRc("username = anna\npassword = secrét\n".getBytes(ISO_8859_1));
-        assertThatThrownBy(this::whoami).hasMessageContaining("line 2, column 16 is not UTF-8");
+        assertThatThrownBy(this::whoami).hasMessageContaining("line 2 is not UTF-8");
     }
 }

@@ -24,7 +24,7 @@ class SavedSecretTest {
     Path folder;
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "UTF_16_UNMARKED")
+    @EnumSource
     void nodesAcceptEachOtherHoweverTheirCopiesWereSaved(Saved saved) throws IOException {
         ClusterSecret plain = ClusterSecret.of(SECRET);
         ClusterSecret copy = ClusterSecret.read(saved.write(folder.resolve("secret"), SECRET + "\n"));
@@ -35,7 +35,7 @@ class SavedSecretTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"PLAIN", "CR_LF", "UTF_8_MARKED", "UTF_16_UNMARKED"})
+    @EnumSource(names = {"PLAIN", "CR_LF", "UTF_8_MARKED"})
     void theSameFileGivesTheSameHmacAsInEarlierReleases(Saved saved) throws Exception {
         Path file = saved.write(folder.resolve("secret"), " " + SECRET + "\n");
         Mac earlier = Mac.getInstance("HmacSHA256");

@@ -197,7 +197,9 @@ class ImportReportTest {
         refused("{\n \"queues\": [],\n}", "invalid JSON at line 3, column 1");
         refused("{\"queues\": [], \"queues\": []}", "Duplicate");
         refused("{}\n{}", "more text follows");
-        refused("{\n\"queues\": [{\"name\": \"süd\"}]}", "line 2, column 23 is not UTF-8");
+        refused(
+                "{\n\"queues\": [{\"name\": \"süd\"}]}",
+                "line 2, column 24: the text is not UTF-8: save the file as UTF-8");
         refused("{\"queues\": [{\"vhost\": \"/\"}]}", "queues[0]: a queue needs a name");
         refused("{\"queues\": [{\"name\": \"q\"}]}", "queues[0] ('q'): a queue needs the field \"vhost\"");
     }
