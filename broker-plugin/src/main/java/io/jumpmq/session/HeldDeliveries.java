@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks a connection's unsettled deliveries, on all its channels and links, to exempt republished messages from
  * deduplication. If the connection publishes a message with the id of one of these deliveries, that is a deliberate
- * copy, such as a retry, which must not be dropped. The {@link AckBarrier} also notes here which deliveries may have
+ * copy, such as a retry, which must not be dropped even if it lacks the delivery's {@code CopyMark}. The {@link AckBarrier} also notes here which deliveries may have
  * lost their copy. Belongs to the connection's loop.
  *
  * <p>The deliveries are kept in a linked list. Their message ids are computed only once the connection publishes to a

@@ -236,7 +236,7 @@ class ShovelTest {
         awaitDeletion();
 
         site.awaitReady("b", 5);
-        assertThat(site.next("b").getProps().getHeaders()).isNullOrEmpty();
+        assertThat(site.next("b").getProps().getHeaders()).containsOnlyKeys("x-copy-mark");
     }
 
     @ParameterizedTest

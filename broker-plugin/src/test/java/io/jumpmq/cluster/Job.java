@@ -3,12 +3,14 @@ package io.jumpmq.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.dedup.CopyMark;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One message of a {@link KeyedWorkStory}. When a consumer publishes it again to retry it, that copy is another job
@@ -48,6 +50,9 @@ final class Job {
 
     /** How long its next successful attempt takes. Later ones take no time. */
     int millis;
+
+    /** The {@link CopyMark} that it has taken over from a delivery; null unless it is such a copy. */
+    @Nullable String copyMark;
 
     /** The client that published it last. */
     int publisher;
@@ -109,6 +114,9 @@ final class Job {
     MessageProperties properties(WorkPlan plan) {
         Map<String, String> headers =
                 new TreeMap<>(Map.of("x-deduplication-header", id, QueueChanger.KEY_HEADER, routingKeyOf(key, plan)));
+        if (copyMark != null) {
+            headers.put(CopyMark.HEADER, copyMark);
+        }
         if (plan.hasTenants()) {
             headers.put(WorkQueue.TENANT_HEADER, tenant());
         }

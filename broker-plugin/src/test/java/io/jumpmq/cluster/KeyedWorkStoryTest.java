@@ -21,6 +21,7 @@ class KeyedWorkStoryTest {
             "queues that became elastic",
             "resends",
             "copies by consumers",
+            "copies through another node",
             "failures: POISON",
             "failures: FATAL",
             "failures in outages",

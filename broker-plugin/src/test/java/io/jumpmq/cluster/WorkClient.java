@@ -4,6 +4,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.queue.dedup.CopyMark;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.simulation.SimulatedClient;
@@ -59,6 +60,9 @@ final class WorkClient implements SimulatedClient.Listener {
 
     /** The receipts of its deliveries, by tag. Only queues with delayed retry give them out. */
     private final NavigableMap<Long, String> receipts = new TreeMap<>();
+
+    /** The copy marks of its deliveries, by tag. Only queues that deduplicate give them out. */
+    private final Map<Long, String> copyMarks = new HashMap<>();
 
     /** The tags of the deliveries for which it has asked for more time. */
     private final Set<Long> extended = new HashSet<>();
@@ -169,6 +173,11 @@ final class WorkClient implements SimulatedClient.Listener {
 
     Collection<Job> held() {
         return held.values();
+    }
+
+    /** The copy mark of its oldest delivery. */
+    Optional<String> copyMark() {
+        return Optional.ofNullable(copyMarks.get(held.firstKey()));
     }
 
     void ack() {
@@ -365,6 +374,9 @@ final class WorkClient implements SimulatedClient.Listener {
             FieldTable headers = content.properties().headers();
             if (headers != null && headers.has(Receipt.HEADER)) {
                 receipts.put(delivery.deliveryTag(), headers.text(Receipt.HEADER));
+            }
+            if (headers != null && headers.has(CopyMark.HEADER)) {
+                copyMarks.put(delivery.deliveryTag(), headers.text(CopyMark.HEADER));
             }
         } else if (method instanceof Method.BasicConsumeOk) {
             isSubscribed = true;

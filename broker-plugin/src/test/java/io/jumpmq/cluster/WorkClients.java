@@ -363,8 +363,7 @@ final class WorkClients {
             cluster.trace(consumer.queue() + " processes " + job);
             jobs.processed(consumer.queue(), job);
             if (!outlets.contains(consumer.queue()) && dice.oneIn(30)) {
-                counts.add("copies by consumers");
-                consumer.publish(jobs.copyOf(job));
+                republish(consumer, job);
             }
             consumer.ack();
             return;
@@ -377,6 +376,26 @@ final class WorkClients {
             consumer.hangUp();
         } else {
             requeue(consumer);
+        }
+    }
+
+    /**
+     * Publishes a copy of a consumer's oldest delivery: through another node with the delivery's mark, or on the
+     * consumer's own connection without it.
+     */
+    private void republish(WorkClient consumer, Job job) {
+        Optional<WorkClient> sender = senderFor(consumer);
+        Optional<String> mark = consumer.copyMark();
+        // A copy that has passed a queue without deduplication still has the mark of an earlier delivery.
+        if (job.number % 2 == 0
+                && sender.isPresent()
+                && mark.isPresent()
+                && !mark.get().equals(job.copyMark)) {
+            counts.add("copies through another node");
+            sender.get().publish(jobs.copyOf(job, mark.get()));
+        } else {
+            counts.add("copies by consumers");
+            consumer.publish(jobs.copyOf(job));
         }
     }
 

@@ -31,6 +31,7 @@ final class WorkLedger {
     private final LongSupplier clock;
     private final Consumer<String> trace;
     private final Map<String, Job> jobs = new HashMap<>();
+    private final Map<String, Job> markedCopies = new HashMap<>();
     private final Deque<Job> toResend = new ArrayDeque<>();
     private final Arrivals ring = new Arrivals();
 
@@ -93,6 +94,13 @@ final class WorkLedger {
     /** The copy with which a consumer retries a job by publishing it to the ring again. */
     Job copyOf(Job original) {
         return add(original.copy(jobs.size()));
+    }
+
+    /** As {@link #copyOf(Job)}, with the delivery's mark. A redelivery has the same mark, and so yields the same copy. */
+    Job copyOf(Job original, String mark) {
+        Job copy = markedCopies.computeIfAbsent(mark, unknown -> copyOf(original));
+        copy.copyMark = mark;
+        return copy;
     }
 
     /** The number of the next job. */
@@ -199,9 +207,9 @@ final class WorkLedger {
         job.isConfirmed = true;
     }
 
-    /** Schedules the resend of a job that was nacked or whose connection has ended. A consumer's copy is not resent. */
+    /** Schedules the resend of a job that was nacked or whose connection has ended. A copy without a mark is not resent. */
     void unanswered(Job job) {
-        if (!job.isCopy()) {
+        if (!job.isCopy() || job.copyMark != null) {
             toResend.add(job);
         }
     }

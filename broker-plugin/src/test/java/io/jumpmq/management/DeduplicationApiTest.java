@@ -140,7 +140,7 @@ class DeduplicationApiTest {
     }
 
     @Test
-    void movedMessagesAreNotDroppedAsDuplicatesAndGainNoHeader() throws Exception {
+    void movedMessagesAreNotDroppedAsDuplicatesAndShowNoExemption() throws Exception {
         for (String queue : List.of("q", "parked")) {
             channel.queueDeclare(queue, true, false, false, Map.of("x-deduplication-window", 3_600_000));
         }
@@ -160,7 +160,7 @@ class DeduplicationApiTest {
                         .at("/message_drops/duplicate")
                         .asInt())
                 .isEqualTo(3);
-        assertThat(channel.basicGet("q", true).getProps().getHeaders()).isNull();
+        assertThat(channel.basicGet("q", true).getProps().getHeaders()).containsOnlyKeys("x-copy-mark");
     }
 
     @Test

@@ -75,7 +75,7 @@ public final class BasicFormat implements MessageFormat {
         }
 
         @Override
-        public @Nullable Object brokerHeader(String name) {
+        public @Nullable Object header(String name) {
             return EncodedProperties.header(encoded(), name);
         }
 

@@ -7,6 +7,7 @@ import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.dedup.CopyMark;
 import io.jumpmq.broker.queue.forward.DeadLetter;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.request.Receipt;
@@ -29,10 +30,11 @@ final class DeliveredProperties {
     private static final byte[] DELIVERY_COUNT_NAME = DELIVERY_COUNT.getBytes(UTF_8);
     private static final byte[] ACQUIRED_COUNT_NAME = ACQUIRED_COUNT.getBytes(UTF_8);
     private static final byte[] RECEIPT_NAME = Receipt.HEADER.getBytes(UTF_8);
+    private static final byte[] COPY_MARK_NAME = CopyMark.HEADER.getBytes(UTF_8);
 
     /** The names of the headers that {@link #cleaned} may remove. */
     private static final byte[][] REMOVABLE_NAMES = Stream.concat(
-                    Stream.of(BCC, DELIVERY_COUNT, ACQUIRED_COUNT, Receipt.HEADER),
+                    Stream.of(BCC, DELIVERY_COUNT, ACQUIRED_COUNT, Receipt.HEADER, CopyMark.HEADER),
                     DeadLetter.INTERNAL_HEADERS.stream())
             .map(name -> name.getBytes(UTF_8))
             .toArray(byte[][]::new);
@@ -40,6 +42,7 @@ final class DeliveredProperties {
     /** The headers that the broker adds to a message on its way. If a frame is full, the broker prefers the earlier ones. */
     private static final List<String> BROKER_HEADERS = List.of(
             "x-death",
+            CopyMark.HEADER,
             DELIVERY_COUNT,
             ACQUIRED_COUNT,
             "x-first-death-reason",
@@ -62,7 +65,8 @@ final class DeliveredProperties {
     static byte[] of(Message message, Delivery delivery, QueueRecord queue, @Nullable Receipt receipt, int frameMax) {
         boolean counts = queue.settings().countsDeliveries();
         boolean countsAcquisitions = counts && delivery.redelivered();
-        byte[] properties = cleaned(message.header(), counts, countsAcquisitions, receipt != null);
+        String mark = CopyMark.of(delivery, queue.id(), queue.settings().deduplication());
+        byte[] properties = cleaned(message.header(), counts, countsAcquisitions, receipt != null, mark != null);
         Long count = counts ? delivery.reportedCount(queue.settings().retry()) : null;
         if (count != null) {
             properties = EncodedProperties.withLongHeader(properties, DELIVERY_COUNT_NAME, count);
@@ -74,6 +78,9 @@ final class DeliveredProperties {
         if (receipt != null) {
             properties = EncodedProperties.withTextHeader(properties, RECEIPT_NAME, receipt.encoded());
         }
+        if (mark != null) {
+            properties = EncodedProperties.withTextHeader(properties, COPY_MARK_NAME, mark.getBytes(UTF_8));
+        }
         return FrameWriter.headerFits(properties, frameMax) ? properties : fitted(properties, frameMax);
     }
 
@@ -84,7 +91,7 @@ final class DeliveredProperties {
 
     /** Removes the headers that no consumer may see, another delivery's receipt, and those that this delivery replaces. */
     private static byte[] cleaned(
-            MessageHeader header, boolean counts, boolean countsAcquisitions, boolean getsReceipt) {
+            MessageHeader header, boolean counts, boolean countsAcquisitions, boolean getsReceipt, boolean getsMark) {
         if (EncodedProperties.hasPlainHeaders(header.encoded(), REMOVABLE_NAMES)) {
             return header.encoded();
         }
@@ -100,6 +107,9 @@ final class DeliveredProperties {
         }
         if (headers.has(Receipt.HEADER) && (getsReceipt || Receipt.parse(headers.get(Receipt.HEADER)) != null)) {
             removals.put(Receipt.HEADER, null);
+        }
+        if (getsMark && headers.has(CopyMark.HEADER)) {
+            removals.put(CopyMark.HEADER, null);
         }
         if (counts && headers.has(DELIVERY_COUNT)) {
             removals.put(DELIVERY_COUNT, null);

@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.dedup.CopyMark;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
@@ -442,7 +443,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
 
     private void write(Delivery delivery) {
         Message message = delivery.message();
-        Message ours = message.in(Amqp10Format.INSTANCE);
+        Message ours = marked(message.in(Amqp10Format.INSTANCE), delivery);
         long tag = held.nextTag();
         Receipt receipt = presettled ? null : requests.receiptOf(tag);
         CompositeReadableBuffer encoded = new CompositeReadableBuffer()
@@ -477,6 +478,11 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
             link.advance();
         }
         wrote(message.footprint());
+    }
+
+    private Message marked(Message message, Delivery delivery) {
+        String mark = CopyMark.of(delivery, record.id(), record.settings().deduplication());
+        return mark == null ? message : message.with(message.header().with(CopyMark.HEADER, mark));
     }
 
     /** Encodes the sections before the body, reusing those of the previous message if they are the same. */

@@ -6,6 +6,7 @@ import static io.jumpmq.broker.queue.settings.ElasticSettings.PER_KEY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.fence.Route;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.ElasticModel.Item;
 import io.jumpmq.broker.queue.ElasticModel.Unsettled;
 import io.jumpmq.broker.queue.backlog.Capacities;
@@ -14,6 +15,7 @@ import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.UnusedReason;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.dedup.CopyMark;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -85,6 +87,10 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
     private final OnReject onReject = oneOf(List.of(OnReject.values()));
     private final boolean deduplicates = random.nextBoolean();
     private final ResendModel resends = new ResendModel();
+
+    /** The model's ids of the workers' copies, by their marks. */
+    private final Map<String, Integer> copies = new HashMap<>();
+
     private final Rules rules = (isQuorum
                     ? Rules.plain().quorum()
                     : Rules.plain().durable())
@@ -500,8 +506,15 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 .priority(random.nextInt(10));
         long expiry = percent(expiringPercent) ? now + 1 + random.nextInt(400) : NEVER;
         letter = expiry == NEVER ? letter : letter.expiration(Long.toString(expiry - now));
-        int id = nextId > 0 && percent(20) ? nextId - 1 - random.nextInt(Math.min(nextId, 30)) : nextId++;
+        int number = nextId > 0 && percent(20) ? nextId - 1 - random.nextInt(Math.min(nextId, 30)) : nextId++;
         boolean isPersistent = isQuorum || percent(70);
+        // A worker's copy states the id of its delivery, but the model knows it by a number of its own.
+        Delivery copied = deduplicates && number % 4 == 0 && !model.unsettled.isEmpty()
+                ? model.unsettled.get(number % model.unsettled.size()).delivery()
+                : null;
+        String mark =
+                copied == null ? null : CopyMark.of(copied, 1, rules.settings().deduplication());
+        int id = mark == null ? number : copies.computeIfAbsent(mark, unknown -> -1 - copies.size());
         boolean isDuplicate = deduplicates && resends.isDuplicate(id, isPersistent);
         long next = queue.nextPosition();
         if (!isDuplicate) {
@@ -514,11 +527,14 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 trace("  " + item.position + " enters bucket " + model.bucketOf(item));
             };
         }
-        queue.publish(
-                (isPersistent ? letter.persistent() : letter).id("id" + id).message(), null, now);
+        Message message = (isPersistent ? letter.persistent() : letter)
+                .id(mark == null ? "id" + id : copied.message().header().messageId())
+                .message();
+        queue.publish(mark == null ? message : message.with(message.header().with(CopyMark.HEADER, mark)), null, now);
         arrive();
         require(isDuplicate == (queue.nextPosition() == next), "10: wrong verdict on id", id);
         counts.add("duplicates", isDuplicate ? 1 : 0);
+        counts.add(isDuplicate ? "repeated copies" : "copies", mark == null ? 0 : 1);
         afterCall("published id " + id);
     }
 

@@ -91,6 +91,8 @@ class ElasticStoryTest {
                     "SKIP DONE",
                     "pauses across leaders",
                     "duplicates",
+                    "copies",
+                    "repeated copies",
                     "loads",
                     "gets",
                     "gets with tenants",

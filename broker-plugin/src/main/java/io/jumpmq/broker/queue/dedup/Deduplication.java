@@ -73,7 +73,8 @@ public final class Deduplication {
 
     /** Null if the message has no id, or the queue does not deduplicate. */
     public @Nullable MessageId idOf(Message message) {
-        return settings.isEnabled() ? MessageId.of(message.header(), settings.ids()) : null;
+        MessageId id = settings.isEnabled() ? MessageId.of(message.header(), settings.ids()) : null;
+        return id == null ? null : CopyMark.qualify(id, message.header());
     }
 
     /** Whether the window has a message's id. */

@@ -22,8 +22,8 @@ public record MessageId(long high, long low) {
      * may return to its queue.
      */
     public static @Nullable MessageId of(MessageHeader header, IdSource source) {
-        FieldTable headers = header.headers();
-        return headers.has("x-death") ? null : of(header, headers, source);
+        MessageId id = ofOriginal(header, source);
+        return id == null || header.hasHeader("x-death") ? null : id;
     }
 
     /**
@@ -31,11 +31,7 @@ public record MessageId(long high, long low) {
      * lack {@code x-death}.
      */
     public static @Nullable MessageId ofOriginal(MessageHeader header, IdSource source) {
-        return of(header, header.headers(), source);
-    }
-
-    private static @Nullable MessageId of(MessageHeader header, FieldTable headers, IdSource source) {
-        Object value = headers.get(Objects.requireNonNullElse(source.header(), IdSource.DEFAULT_HEADER));
+        Object value = header.header(Objects.requireNonNullElse(source.header(), IdSource.DEFAULT_HEADER));
         byte[] id = value == null ? null : bytes(value);
         if ((id == null || id.length == 0) && source.header() == null) {
             id = header.messageIdBytes();
@@ -45,6 +41,12 @@ public record MessageId(long high, long low) {
         }
         HashValue128 hash = HASHER.hashBytesTo128Bits(id);
         return new MessageId(hash.getMostSignificantBits(), hash.getLeastSignificantBits());
+    }
+
+    /** Returns another id, which depends on this one and on the bytes. */
+    MessageId with(byte[] more) {
+        HashValue128 hash = HASHER.hashBytesTo128Bits(more);
+        return new MessageId(high ^ hash.getMostSignificantBits(), low ^ hash.getLeastSignificantBits());
     }
 
     /**
