@@ -387,7 +387,7 @@
             <configuration>
               <oldVersion>
                 <file>
-                  <path>${project.basedir}/src/test/resources/releases/1.0.0-api.jar</path>
+                  <path>${project.basedir}/src/test/resources/releases/1.1.0-api.jar</path>
                 </file>
               </oldVersion>
             </configuration>

@@ -18,6 +18,7 @@ import io.jumpmq.broker.catalog.ShovelBuffer;
 import io.jumpmq.broker.node.Lineage;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cluster.OfflineReplay;
+import io.jumpmq.release.AuthorWorkload;
 import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.ClockWorkload;
 import io.jumpmq.release.InterventionWorkload;
@@ -78,8 +79,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>The other fixtures are named after the release that wrote them and the way in which it ended. {@code
  * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.ReleaseWorkload}, since 0.2.0 also a {@link
  * KeyFeaturesWorkload}, since 0.3.0 a {@link TransferWorkload}, since 0.4.0 a {@link TenantWorkload}, a {@link PauseWorkload}
- * and a {@link LastingTransferWorkload}, since 0.5.0 a {@link ChangeWorkload}, and since 0.6.0 an {@link
- * InterventionWorkload}; the JSON file beside each holds what that release read back.
+ * and a {@link LastingTransferWorkload}, since 0.5.0 a {@link ChangeWorkload}, since 0.6.0 an {@link
+ * InterventionWorkload}, and since 1.1.0 an {@link AuthorWorkload}; the JSON file beside each holds what that release read back.
  *
  * <p>The fixtures of a {@link SegmentWorkload} and a {@link ClockWorkload} hold nothing else, and need no JSON file.
  */
@@ -286,6 +287,28 @@ class OldStoreTest {
         }
     }
 
+    /**
+     * After a restart, release 1.1.0 let a declaration change a transient ring in place, and stored that as a record of its own
+     * kind. In this fixture, such a declaration has added {@code x-ordered} to a ring of each queue type. Each ring had three
+     * durable queues of weight 5, of which the first was unbound. The digests are those that the release showed.
+     */
+    @Test
+    void aTransientRingThatWasChangedInPlaceKeepsItsBucketsAndArguments(@TempDir Path directory) throws Exception {
+        unpack("1.1.0-kept-ring.zip", directory);
+        assertPassesStoreCheck(directory);
+        Map<String, String> digests = Map.of("ring-classic", "dd29f7b5c11b9318", "ring-quorum", "29b87bfa2309ae25");
+        for (int start = 0; start < 2; start++) {
+            try (JumpMq broker = start(directory)) {
+                for (String ring : digests.keySet()) {
+                    JsonNode exchange = NodeEndpoint.of(broker).get("exchanges/kept/" + ring);
+                    assertThat(exchange.required("durable").asBoolean()).isFalse();
+                    assertThat(exchange.required("arguments")).hasToString("{\"x-ordered\":true}");
+                    assertThat(NodeEndpoint.of(broker).get("rings/kept/" + ring).required("digest").asText()).isEqualTo(digests.get(ring));
+                }
+            }
+        }
+    }
+
     /** A fixture holds whatever its release read back, so this test compares the observations with the right values. */
     @Test
     void thisBuildKeepsTenantsPausesTransfersAndChangesAcrossARestart(@TempDir Path directory) throws Exception {
@@ -297,6 +320,7 @@ class OldStoreTest {
             LastingTransferWorkload.fill(nodes);
             ChangeWorkload.fill(nodes);
             InterventionWorkload.fill(nodes);
+            AuthorWorkload.fill(nodes);
         }
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
@@ -304,6 +328,7 @@ class OldStoreTest {
             assertHoldsTenantsAndPauses(NodeEndpoint.of(broker), expected);
             assertHoldsChanges(NodeEndpoint.of(broker), expected);
             assertHoldsInterventions(NodeEndpoint.of(broker), expected);
+            assertHoldsAuthors(NodeEndpoint.of(broker), expected);
         }
     }
 
@@ -522,6 +547,9 @@ class OldStoreTest {
             if (expected.has("interventions")) {
                 assertHoldsInterventions(NodeEndpoint.of(nodes.get(0)), expected);
             }
+            if (expected.has("authors")) {
+                assertHoldsAuthors(NodeEndpoint.of(nodes.get(0)), expected);
+            }
         }
     }
 
@@ -542,6 +570,10 @@ class OldStoreTest {
 
     private static void assertHoldsInterventions(NodeEndpoint node, JsonNode expected) throws Exception {
         assertContains(InterventionWorkload.observe(node), expected.required("interventions"), "interventions");
+    }
+
+    private static void assertHoldsAuthors(NodeEndpoint node, JsonNode expected) throws Exception {
+        assertContains(AuthorWorkload.observe(node), expected.required("authors"), "authors");
     }
 
     /**

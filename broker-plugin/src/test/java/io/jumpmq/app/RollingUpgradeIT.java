@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades three nodes and a router of an earlier release one by one, under load. The router comes last, so that it
+ * Upgrades three nodes and a router of the previous release one by one, under load. The router comes last, so that it
  * meets nodes of both versions. {@code -Dupgrade.from} names that release's launcher; {@code .ci/run upgrade} builds
  * it.
  */
@@ -28,7 +28,7 @@ class RollingUpgradeIT {
     private static final String ELASTIC = "{\"arguments\": {\"x-queue-type\": \"elastic\"}, \"durable\": true}";
     private static final String WITH_TENANTS =
             "{\"arguments\": {\"x-elastic\": true, \"x-tenant-word\": 1}, \"durable\": true}";
-    private static final List<String> RELEASES = List.of("0.6.0", "1.0.0");
+    private static final String RELEASE = "1.1.0";
     private static final int KEYS = 20;
 
     private final Path release = Path.of(System.getProperty("upgrade.from")).toAbsolutePath();
@@ -51,7 +51,7 @@ class RollingUpgradeIT {
         NodeProcess.startThree(folder, processes, release);
         List<NodeProcess> nodes = List.copyOf(processes);
         String version = nodes.get(0).get("overview").path("product_version").asText();
-        assertThat(version).isIn(RELEASES);
+        assertThat(version).isEqualTo(RELEASE);
         List<String> quorum = declareRing("quorum", "quorum", nodes);
         List<String> classic = declareRing("classic", "classic", nodes);
         declareRing("changing", "classic", nodes);

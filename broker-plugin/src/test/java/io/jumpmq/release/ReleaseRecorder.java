@@ -64,6 +64,7 @@ public final class ReleaseRecorder {
         LastingTransferWorkload.fill(nodes);
         ChangeWorkload.fill(nodes);
         InterventionWorkload.fill(nodes);
+        AuthorWorkload.fill(nodes);
         ReleaseWorkload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
@@ -100,6 +101,7 @@ public final class ReleaseRecorder {
         contents.set("lasting", LastingTransferWorkload.observe(nodes.get(0)));
         contents.set("changes", ChangeWorkload.observe(nodes.get(0)));
         contents.set("interventions", InterventionWorkload.observe(nodes.get(0)));
+        contents.set("authors", AuthorWorkload.observe(nodes.get(0)));
         NodeEndpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
