@@ -32,7 +32,7 @@ public record ConnectionSettings(
 
     /** RabbitMQ's defaults. */
     public static final ConnectionSettings DEFAULT =
-            new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 1_800_000, true);
+            new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 1_800_000, true, 0);
 
     public ConnectionSettings {
         if (frameMaxBytes != 0 && frameMaxBytes < FRAME_MIN_BYTES) {
@@ -61,47 +61,5 @@ public record ConnectionSettings(
         if (consumerMax < 0) {
             throw new IllegalArgumentException("consumer_max_per_channel must not be negative: " + consumerMax);
         }
-    }
-
-    /** Creates settings without a limit on consumers. */
-    public ConnectionSettings(
-            int frameMaxBytes,
-            int channelMax,
-            int heartbeatSeconds,
-            long maxMessageBytes,
-            long handshakeMillis,
-            long sendTimeoutMillis,
-            long consumerTimeoutMillis,
-            boolean oldAddresses) {
-        this(
-                frameMaxBytes,
-                channelMax,
-                heartbeatSeconds,
-                maxMessageBytes,
-                handshakeMillis,
-                sendTimeoutMillis,
-                consumerTimeoutMillis,
-                oldAddresses,
-                0);
-    }
-
-    /**
-     * Creates settings with the default {@code sendTimeoutMillis}, {@code consumerTimeoutMillis} and {@code
-     * oldAddresses}.
-     *
-     * @deprecated use the canonical constructor
-     */
-    @Deprecated
-    public ConnectionSettings(
-            int frameMaxBytes, int channelMax, int heartbeatSeconds, long maxMessageBytes, long handshakeMillis) {
-        this(
-                frameMaxBytes,
-                channelMax,
-                heartbeatSeconds,
-                maxMessageBytes,
-                handshakeMillis,
-                DEFAULT.sendTimeoutMillis,
-                DEFAULT.consumerTimeoutMillis,
-                DEFAULT.oldAddresses);
     }
 }

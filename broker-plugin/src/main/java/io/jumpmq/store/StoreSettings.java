@@ -38,14 +38,4 @@ public record StoreSettings(
                     + " bytes, not " + segmentBytes);
         }
     }
-
-    /**
-     * Settings that quarantine damaged messages.
-     *
-     * @deprecated use the canonical constructor
-     */
-    @Deprecated
-    public StoreSettings(long segmentBytes, Duration flushEvery, long diskFreeLimitBytes, long maxUnflushedBytes) {
-        this(segmentBytes, flushEvery, diskFreeLimitBytes, maxUnflushedBytes, DEFAULT.onDamage);
-    }
 }

@@ -25,7 +25,7 @@ class MessageSizesTest {
     @Test
     void aMessageMayTakeASeventhOfTheHeapAndTheRefusalOfALargerOneNamesTheHeap() throws Exception {
         int largest = 4 * MIB;
-        ConnectionSettings settings = new ConnectionSettings(131_072, 0, 0, 128 * MIB, 60_000, 0, 0, true);
+        ConnectionSettings settings = new ConnectionSettings(131_072, 0, 0, 128 * MIB, 60_000, 0, 0, true, 0);
         try (JumpMq broker = JumpMq.builder()
                 .port(0)
                 .connections(settings)

@@ -155,7 +155,7 @@ class ProxyProtocolTest {
 
     @Test
     void aHeaderThatNeverEndsTimesOut() throws Exception {
-        ConnectionSettings impatient = new ConnectionSettings(131_072, 0, 0, 1024, 50, 0, 0, true);
+        ConnectionSettings impatient = new ConnectionSettings(131_072, 0, 0, 1024, 50, 0, 0, true, 0);
         try (JumpMq own = builder().connections(impatient).start();
                 Socket socket = socket(own.port())) {
             socket.getOutputStream().write('P');

@@ -55,7 +55,7 @@ class RemoteShovelFlowTest {
     void start() throws Exception {
         JumpMq own = started(builder()
                 .connectionMemory(MEMORY_BYTES)
-                .connections(new ConnectionSettings(131_072, 2047, 60, MAX_MESSAGE_BYTES, 10_000, 30_000, 0, true))
+                .connections(new ConnectionSettings(131_072, 2047, 60, MAX_MESSAGE_BYTES, 10_000, 30_000, 0, true, 0))
                 .start());
         JumpMq other = started(builder().start());
         here = started(new ShovelSite(own.uri(), Api.of(own)));

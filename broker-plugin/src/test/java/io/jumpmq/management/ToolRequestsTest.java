@@ -26,16 +26,15 @@ class ToolRequestsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            # arguments | the key of RabbitMQ 4.2.5 | the key of release d75d6c42
-            {"x-match":"all","format":"pdf"} | k~GdXQng | k~IIy9nQ
-            {"twelve-bytes":"","é":"longer than twenty-four bytes"} | k~oSkROg | k~XRZNqw
-            {"a":0,"b":-1,"c":134217727,"d":-134217728} | k~dzH1Ow | k~XW9e4A
-            {"a":134217728,"b":-134217729,"c":9223372036854775807} | k~DXd_dg | k~YlpVMA
-            {"a":1.5,"b":2.0,"c":true,"d":false} | k~__2iyw | k~fnR5tA
-            {"t":{"z":1,"a":{}},"l":[1,"x",[]]} | k~nkQonA | k~zQEu6A
+            # arguments | the key of RabbitMQ 4.2.5
+            {"x-match":"all","format":"pdf"} | k~GdXQng
+            {"twelve-bytes":"","é":"longer than twenty-four bytes"} | k~oSkROg
+            {"a":0,"b":-1,"c":134217727,"d":-134217728} | k~dzH1Ow
+            {"a":134217728,"b":-134217729,"c":9223372036854775807} | k~DXd_dg
+            {"a":1.5,"b":2.0,"c":true,"d":false} | k~__2iyw
+            {"t":{"z":1,"a":{}},"l":[1,"x",[]]} | k~nkQonA
             """)
-    void aBindingHasRabbitMqsPropertiesKeyAndIsAlsoFoundByItsLegacyKey(
-            String arguments, String key, String earlierKey) {
+    void aBindingHasRabbitMqsPropertiesKey(String arguments, String key) {
         String between = "bindings/" + vhost + "/e/amq.headers/q/q";
         Api.Answer created = api.post(between, "{\"routing_key\":\"k\",\"arguments\":" + arguments + "}")
                 .expect(201);
@@ -44,7 +43,7 @@ class ToolRequestsTest {
                 .endsWith("/" + key);
         assertThat(api.get(between).json().findValuesAsText("properties_key")).containsExactly(key);
         api.get(between + "/" + key).expect(200);
-        api.delete(between + "/" + (Api.isRabbitMq() ? key : earlierKey)).expect(204);
+        api.delete(between + "/" + key).expect(204);
         assertThat(api.get(between).json()).isEmpty();
     }
 

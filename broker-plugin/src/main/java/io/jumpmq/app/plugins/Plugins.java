@@ -56,13 +56,6 @@ public final class Plugins implements AutoCloseable {
                 broughtBy.put(type.name(), "JumpMQ itself");
             }
         }
-        for (ExchangeType type : LegacyExchangeType.onClassPath()) {
-            // The name may be taken already: a jar that is built for several JumpMQ releases offers its type through
-            // both the legacy and the current interface.
-            if (broughtBy.putIfAbsent(type.name(), "the class path") == null) {
-                types.add(type);
-            }
-        }
     }
 
     /**

@@ -152,19 +152,6 @@ public final class Message implements PublishedMessage {
         return array > REGION_BYTES / 2 ? Math.floorMod(-array, REGION_BYTES) : 0;
     }
 
-    /**
-     * The encoded properties. They are in the format of AMQP 0-9-1 if the message is passed to an exchange plugin that
-     * uses the deprecated interface.
-     *
-     * @deprecated only for exchange plugins that implement {@code io.jumpmq.broker.exchange.ExchangeType}; use {@link
-     *     #header()}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Only already compiled plugins call it.
-    public byte[] properties() {
-        return header.encoded();
-    }
-
     public int bodyBytes() {
         return bodyBytes;
     }

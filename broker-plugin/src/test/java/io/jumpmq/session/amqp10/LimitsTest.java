@@ -220,7 +220,7 @@ class LimitsTest {
     @Test
     void aMessageThatIsTooLongEndsItsLinkAndTakesNoMemory() {
         FrameClient small = new FrameClient(
-                        node, 2, new ConnectionSettings(131_072, 2047, 60, 200_000, 10_000, 30_000, 1_800_000, true))
+                        node, 2, new ConnectionSettings(131_072, 2047, 60, 200_000, 10_000, 30_000, 1_800_000, true, 0))
                 .open();
         small.say(FrameClient.publisher(0, "/queues/" + QUEUE));
         node.settle();
@@ -270,7 +270,7 @@ class LimitsTest {
     @Test
     void aConsumerThatTimesOutLosesItsLinkAndItsDeliveries() {
         FrameClient slow = new FrameClient(
-                        node, 2, new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 5_000, true))
+                        node, 2, new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 5_000, true, 0))
                 .open();
         slow.say(FrameClient.consumer(0, QUEUE, false));
         Flow flow = new Flow();

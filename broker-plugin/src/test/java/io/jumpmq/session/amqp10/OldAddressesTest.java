@@ -35,7 +35,7 @@ class OldAddressesTest {
         FrameClient client = new FrameClient(
                         node,
                         oldAddresses ? 1 : 2,
-                        new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 1_800_000, oldAddresses))
+                        new ConnectionSettings(131_072, 2047, 60, 16 << 20, 10_000, 30_000, 1_800_000, oldAddresses, 0))
                 .open();
         node.settle();
         client.hear();
