@@ -4,8 +4,8 @@
 # shellcheck source=tools.bash
 source .ci/tools.bash
 
-upgradable_releases=(b1df9ecc 5f4d9a61c) # 0.6.0 and 1.0.0
-refused_release=8e1bbd58 # 0.3.0
+previous_release=bc033be53 # 1.1.0
+refused_release=5f4d9a61c # 1.0.0
 packages=$scratch/packages # .ci/test-packages deletes this directory.
 maven=(mvn --batch-mode --no-transfer-progress)
 clients=(-Dclients.required=true "-Dclients.node.modules=$tools/clients/node_modules" "-Drabbitmq.home=$rabbitmq/lib/rabbitmq")
@@ -220,11 +220,8 @@ stage_upgrade() {
         test_with_release RollingUpgradeIT upgrade.from "$UPGRADE_FROM"
         return
     fi
-    local commit
-    for commit in "${upgradable_releases[@]}"; do
-        build_release "$commit"
-        test_with_release RollingUpgradeIT upgrade.from "$tools/releases/$commit/jumpmq"
-    done
+    build_release "$previous_release"
+    test_with_release RollingUpgradeIT upgrade.from "$tools/releases/$previous_release/jumpmq"
     build_release "$refused_release"
     test_with_release OtherReleaseDrillsIT upgrade.older "$tools/releases/$refused_release/jumpmq"
 }
