@@ -353,8 +353,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Programs that were built against a release still link and compile. The newest release's API includes those of
-             the earlier ones, because each release has passed this check. -->
+        <!-- Programs that were built against the previous release still link and compile. -->
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
         <version>${japicmp-plugin.version}</version>
@@ -368,6 +367,12 @@
             </configurationFile>
           </newVersions>
           <parameter>
+            <!-- The changelog gives the upgrade step for each of these. -->
+            <excludes>
+              <exclude>io.jumpmq.store.StoreSettings#StoreSettings(long,java.time.Duration,long,long)</exclude>
+              <exclude>io.jumpmq.session.ConnectionSettings#ConnectionSettings(int,int,int,long,long)</exclude>
+              <exclude>io.jumpmq.session.ConnectionSettings#ConnectionSettings(int,int,int,long,long,long,long,boolean)</exclude>
+            </excludes>
             <onlyModified>true</onlyModified>
             <onlyBinaryIncompatible>true</onlyBinaryIncompatible>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>

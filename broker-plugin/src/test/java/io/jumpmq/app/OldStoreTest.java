@@ -303,7 +303,11 @@ class OldStoreTest {
                     JsonNode exchange = NodeEndpoint.of(broker).get("exchanges/kept/" + ring);
                     assertThat(exchange.required("durable").asBoolean()).isFalse();
                     assertThat(exchange.required("arguments")).hasToString("{\"x-ordered\":true}");
-                    assertThat(NodeEndpoint.of(broker).get("rings/kept/" + ring).required("digest").asText()).isEqualTo(digests.get(ring));
+                    assertThat(NodeEndpoint.of(broker)
+                                    .get("rings/kept/" + ring)
+                                    .required("digest")
+                                    .asText())
+                            .isEqualTo(digests.get(ring));
                 }
             }
         }

@@ -45,7 +45,9 @@ public final class AuthorWorkload {
                     seen.set("authors", ring.required("authors"));
                 }
             }
-            seen.set("policy of the ring", node.get("policies/" + VHOST + "/spread").required("definition"));
+            seen.set(
+                    "policy of the ring",
+                    node.get("policies/" + VHOST + "/spread").required("definition"));
             seen.set("policy of a queue", node.get(client.path("set")).required("effective_policy_definition"));
             seen.put("undone", undone(client));
             declareAndBind(client, "drained");
