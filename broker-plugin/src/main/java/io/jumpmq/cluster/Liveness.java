@@ -7,6 +7,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.cluster.control.FailureDetector;
 import io.jumpmq.cluster.control.Heartbeat;
+import io.jumpmq.cluster.control.QueueMajorities;
 import io.jumpmq.cluster.queue.ClusterQueues;
 import java.util.List;
 import java.util.Objects;
@@ -69,12 +70,19 @@ final class Liveness {
 
     /**
      * Whether this node should transfer the catalog's leadership to the given node. When a link of the catalog leader
-     * is broken, the leader always declares the node at the other end down. If the leader has a disk alarm, that is the
-     * wrong choice, because queues need the other node's replicas to confirm messages. After a transfer, the new leader
-     * can declare this node down instead.
+     * is broken, the leader always declares the node at the other end down, and that node receives no more log entries.
+     * That is wrong if queues need that node's replicas to confirm messages: because the leader has a disk alarm, or
+     * because they have no majority without that node. A new leader reaches both ends, and can declare either one down.
      */
     boolean shouldYieldTo(NodeId other) {
-        return hasDiskAlarm && detector.hasLastingCut() && !detector.hasDiskAlarm(other);
+        return detector.behindLastingCuts().stream()
+                .anyMatch(otherEnd -> (hasDiskAlarm && !detector.hasDiskAlarm(other))
+                        || (detector.reachesAll(other) && doQueuesNeed(otherEnd)));
+    }
+
+    private boolean doQueuesNeed(NodeId otherEnd) {
+        NodeAvailability seen = log.catalog().cluster().availability().withUpBehindCut(otherEnd, self);
+        return new QueueMajorities(log.catalog(), seen).need(otherEnd);
     }
 
     Fitness fitness() {

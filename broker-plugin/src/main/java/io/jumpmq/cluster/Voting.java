@@ -41,8 +41,8 @@ final class Voting {
 
     /**
      * Makes the next membership change, if this node leads. A leader that was removed, has a full disk or has stalled
-     * transfers leadership instead. So does a leader with a disk alarm and a lasting broken link; see {@link
-     * Liveness#shouldYieldTo}.
+     * transfers leadership instead. So does a leader whose broken link keeps queues from confirming messages; see
+     * {@link Liveness#shouldYieldTo}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The next tick retries.
     void tick() {

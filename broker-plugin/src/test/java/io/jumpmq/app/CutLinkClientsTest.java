@@ -3,11 +3,13 @@ package io.jumpmq.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.cluster.link.FaultProxy;
+import io.jumpmq.management.Api;
 import jakarta.jms.JMSException;
 import jakarta.jms.Session;
 import java.net.InetAddress;
@@ -105,6 +107,33 @@ class CutLinkClientsTest {
         proxies.forEach(FaultProxy::mend);
         await().until(() -> readiness(nodes.get(1)) == 200);
         assertThat(bystander.isOpen()).isTrue();
+    }
+
+    /** The queue fails over to n2, and n3 cannot follow n2 until a new catalog leader has told it of the failover. */
+    @Test
+    void aQueueIsShownAsRunningOnlyOnceItsLastFollowerCanLearnOfTheNewLeader() throws Exception {
+        channel(nodes.get(2))
+                .queueDeclare(
+                        "q", true, false, false, Map.of("x-queue-type", "quorum", "x-quorum-initial-group-size", 1));
+        Api api = Api.of(nodes.get(1));
+        api.post("queues/quorum/%2F/q/replicas/add", "{\"node\":\"n2\"}").expect(204);
+        await().until(() -> api.get("queues/%2F/q").json().path("in_sync").size() == 2);
+
+        cut(1, 3);
+        await().until(() -> {
+            JsonNode queue = api.get("queues/%2F/q").json();
+            return queue.path("node").asText().equals("n2")
+                    && queue.path("state").asText().equals("running");
+        });
+
+        assertThat(api.get("cluster").json().path("nodes"))
+                .filteredOn(member -> member.path("role").asText().equals("leader"))
+                .extracting(member -> member.path("name").asText())
+                .containsExactly("n2");
+        Channel publisher = channel(nodes.get(1));
+        publisher.confirmSelect();
+        publisher.basicPublish("", "q", null, new byte[0]);
+        publisher.waitForConfirmsOrDie(30_000);
     }
 
     @Test

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Checks liveness: while a minority of the nodes stays faulty, each quorum queue that has a majority on the others
@@ -19,12 +21,25 @@ record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, Even
     void run(List<QueueHistory> queues) throws IOException {
         cluster.trace("heal all but " + faulty.stream().map(ClusteredNode::name).toList());
         cluster.faults.healExcept(faulty);
+        awaitService(queues, queue -> hasMajority(queue, faulty));
+    }
+
+    /** Checks the queues while the faults last, and the link between two further nodes is cut. */
+    void runWithCut(List<QueueHistory> queues, ClusteredNode one, ClusteredNode other) {
+        awaitService(queues, queue -> hasMajorityWithout(queue, one) || hasMajorityWithout(queue, other));
+    }
+
+    private boolean hasMajorityWithout(QueueHistory queue, ClusteredNode end) {
+        return hasMajority(queue, Stream.concat(faulty.stream(), Stream.of(end)).toList());
+    }
+
+    private void awaitService(List<QueueHistory> queues, Predicate<QueueHistory> mustServe) {
         for (QueueHistory queue : queues) {
             Map<ClusteredNode, QueueClient> publishers = new LinkedHashMap<>();
             cluster.await(
                     "a majority serves " + queue.name,
                     LIMIT_MILLIS,
-                    () -> !hasMajority(queue) || serves(queue, publishers));
+                    () -> !mustServe.test(queue) || serves(queue, publishers));
             publishers.values().forEach(QueueClient::close);
         }
     }
@@ -33,10 +48,10 @@ record MajorityCheck(ReplicatedCluster cluster, List<ClusteredNode> faulty, Even
      * Whether a queue has a majority on the healthy nodes. One that is still adding replicas may depend on a single
      * faulty replica.
      */
-    private boolean hasMajority(QueueHistory queue) {
+    private static boolean hasMajority(QueueHistory queue, List<ClusteredNode> absent) {
         ReplicaSet set = queue.set();
         long lost =
-                faulty.stream().filter(node -> queue.hasReplicaOn(node.id())).count();
+                absent.stream().filter(node -> queue.hasReplicaOn(node.id())).count();
         return lost < set.minimum() && set.replicas().size() - lost >= set.minimum();
     }
 

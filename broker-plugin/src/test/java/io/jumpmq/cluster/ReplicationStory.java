@@ -100,6 +100,9 @@ final class ReplicationStory extends Story {
         if (!hasWiped) {
             checkMajority();
         }
+        if (cluster.nodes().size() == 5) {
+            checkCutBesideDeadNode();
+        }
         cluster.healAndCheck();
     }
 
@@ -349,8 +352,7 @@ final class ReplicationStory extends Story {
     }
 
     /**
-     * Runs a {@link MajorityCheck}. If a node may have lost data, it is put in the faulty minority. Queues with a
-     * length limit are skipped, since a full one confirms nothing.
+     * Runs a {@link MajorityCheck}. If a node may have lost data, it is put in the faulty minority.
      */
     private void checkMajority() throws IOException {
         if (events.contains(Event.CRASH) && oneIn(2)) {
@@ -361,10 +363,48 @@ final class ReplicationStory extends Story {
         Collections.rotate(nodes, random.nextInt(nodes.size()));
         nodes.sort(Comparator.comparing((ClusteredNode node) -> !(mayHaveLostData && node == victim))
                 .thenComparing(node -> !cluster.faults.affects(node)));
-        new MajorityCheck(cluster, nodes.subList(0, (nodes.size() - 1) / 2), counts)
-                .run(cluster.queues().stream()
-                        .filter(queue -> queue.isQuorum && !queue.refusesPublishes)
-                        .toList());
+        new MajorityCheck(cluster, nodes.subList(0, (nodes.size() - 1) / 2), counts).run(queuesThatMustConfirm());
+    }
+
+    /** The quorum queues without a length limit, since a full queue confirms nothing. */
+    private List<QueueHistory> queuesThatMustConfirm() {
+        return cluster.queues().stream()
+                .filter(queue -> queue.isQuorum && !queue.refusesPublishes)
+                .toList();
+    }
+
+    /**
+     * Kills a queue's leader and cuts the link of one of its followers, in either order, and runs a {@link MajorityCheck}
+     * while both faults last. The link often leads to the catalog's leader.
+     */
+    private void checkCutBesideDeadNode() throws IOException {
+        cluster.faults.healAll();
+        cluster.await("all replicas in sync", () -> cluster.queues().stream().allMatch(cluster::isSettled));
+        cluster.await("a catalog leader", () -> cluster.brokers.leader() != null);
+        QueueHistory queue =
+                pick(cluster.queues().stream().filter(each -> each.isQuorum).toList());
+        ClusteredNode dead = cluster.leader(queue);
+        ClusteredNode one = pick(cluster.followers(queue));
+        ClusteredNode other = oneIn(3) ? pick(cluster.nodes()) : cluster.brokers.leader();
+        List<Runnable> faults = new ArrayList<>(List.of(() -> cluster.faults.crash(dead), () -> cut(one, other)));
+        Collections.rotate(faults, random.nextInt(2));
+        for (Runnable fault : faults) {
+            fault.run();
+            cluster.run(random.nextInt(6_000));
+        }
+        counts.add("cuts beside a dead node", other == one || other == dead ? 0 : 1);
+        new MajorityCheck(cluster, List.of(dead), counts).runWithCut(queuesThatMustConfirm(), one, other);
+    }
+
+    /** Cuts a link in one direction or in both. */
+    private void cut(ClusteredNode one, ClusteredNode other) {
+        int ways = random.nextInt(4);
+        if (ways != 0) {
+            cluster.faults.cut(one, other);
+        }
+        if (ways != 1) {
+            cluster.faults.cut(other, one);
+        }
     }
 
     private void crash(ClusteredNode node) {

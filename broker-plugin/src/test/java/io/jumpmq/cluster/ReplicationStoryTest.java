@@ -31,6 +31,7 @@ class ReplicationStoryTest {
             "frozen disks",
             "majorities that served",
             "cuts",
+            "cuts beside a dead node",
             "clients of isolated nodes",
             "broken lanes",
             "stalled disks",

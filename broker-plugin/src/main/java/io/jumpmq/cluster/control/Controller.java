@@ -199,7 +199,7 @@ public final class Controller {
      * a majority is itself cut off, and proposes nothing.
      */
     private void reportReach(NodeAvailability agreed) {
-        NodeAvailability resolved = detector.resolveCuts(agreed);
+        NodeAvailability resolved = detector.resolveCuts(host.catalog());
         NodeAvailability seen = host.isMajority(resolved::isUp) ? resolved : detector.correct(agreed);
         if (!seen.equals(agreed) && host.isMajority(seen::isUp)) {
             propose(new Command.ReportReach(agreed.version(), seen.down(), seen.cuts()));

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.control;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.NodeAvailability.Cut;
 import io.jumpmq.broker.node.Incarnation;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -186,9 +188,17 @@ public final class FailureDetector {
         return behindCut(SUSPECTED_CUT_MILLIS).findFirst();
     }
 
-    /** Whether this node is one end of a lasting cut. */
-    public boolean hasLastingCut() {
-        return behindCut(LASTING_CUT_MILLIS).findAny().isPresent();
+    /** The nodes at the other ends of this node's lasting cuts. */
+    public List<NodeId> behindLastingCuts() {
+        return behindCut(LASTING_CUT_MILLIS).toList();
+    }
+
+    /** Whether a node is at no end of a cut, and so hears even the nodes that are behind this node's cuts. */
+    public boolean reachesAll(NodeId node) {
+        Predicate<Peer> hearsAll = witness -> peers.values().stream()
+                .noneMatch(peer -> hasLasted(cutTo(peer), LASTING_CUT_MILLIS) && witness.hasLost(peer.recorded()));
+        return cutMillis.keySet().stream().noneMatch(cut -> cut.touches(node))
+                && peer(node).filter(hearsAll).isPresent();
     }
 
     private Stream<NodeId> behindCut(long millis) {
@@ -252,18 +262,19 @@ public final class FailureDetector {
     /**
      * Like {@link #correct}, but also marks one end of each lasting cut as down, so that all nodes that are up reach
      * each other. It prefers the end with a disk alarm, which cannot help to confirm messages. Otherwise, the end that
-     * is already down stays down until the cut has healed.
+     * is already down stays down until the cut has healed, or until queues need that end up and can spare the other.
      */
-    NodeAvailability resolveCuts(NodeAvailability agreed) {
+    NodeAvailability resolveCuts(Catalog catalog) {
+        NodeAvailability agreed = catalog.cluster().availability();
         NodeAvailability seen = correct(agreed);
+        QueueMajorities majorities = new QueueMajorities(catalog, seen);
         List<NodeId> down = new ArrayList<>(seen.down());
         Comparator<NodeId> dispensability = Comparator.comparing(this::hasDiskAlarm);
         dispensability = dispensability
+                .thenComparing(node -> !majorities.needUp(node))
                 .thenComparing(agreed.down()::contains)
-                .thenComparingLong(node -> seen.cuts().stream()
-                        .flatMap(FailureDetector::ends)
-                        .filter(node::equals)
-                        .count())
+                .thenComparingLong(node ->
+                        seen.cuts().stream().filter(cut -> cut.touches(node)).count())
                 .thenComparing(agreed::isDrained);
         for (Cut cut : seen.cuts()) {
             boolean wasResolved = agreed.cuts().contains(cut) && !ends(cut).allMatch(agreed::isUp);

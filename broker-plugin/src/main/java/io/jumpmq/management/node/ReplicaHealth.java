@@ -48,14 +48,16 @@ public final class ReplicaHealth {
 
     /**
      * Whether a node can serve its replica. A restarted node serves no replicated queue until the catalog has recorded
-     * its start, which takes a quorum.
+     * its start, which takes a quorum. A node that does not receive the catalog's log cannot follow a new leader.
      */
     private boolean serves(ReplicaSet set, NodeId id) {
         MemberState state = members.get(id);
         Incarnation running = state == null ? null : state.incarnation();
         Incarnation recorded = node.broker().catalog().incarnation(id);
         boolean isStarting = running != null && recorded != null && recorded.number() < running.number();
-        return isOnline(id) && !(isStarting && set.replicas().size() > 1);
+        boolean knowsLeader = id.equals(set.leader().node())
+                || node.broker().catalog().cluster().availability().followsLog(id);
+        return isOnline(id) && knowsLeader && !(isStarting && set.replicas().size() > 1);
     }
 
     public String name(NodeId id) {

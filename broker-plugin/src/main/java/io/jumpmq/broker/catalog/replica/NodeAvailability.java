@@ -28,7 +28,7 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
             return BY_ID.compare(a, b) <= 0 ? new Cut(a, b) : new Cut(b, a);
         }
 
-        boolean touches(NodeId node) {
+        public boolean touches(NodeId node) {
             return one.equals(node) || other.equals(node);
         }
     }
@@ -44,6 +44,11 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
 
     public boolean isUp(NodeId node) {
         return !down.contains(node);
+    }
+
+    /** Whether a node receives the catalog's log: it is up, or is down only as one end of a cut that does not touch the catalog's leader. */
+    public boolean followsLog(NodeId node) {
+        return isUp(node) || cuts.stream().anyMatch(cut -> cut.touches(node));
     }
 
     public boolean isDrained(NodeId node) {
@@ -74,6 +79,14 @@ public record NodeAvailability(long version, List<NodeId> down, List<Cut> cuts, 
 
     public NodeAvailability withReach(List<NodeId> newDown, List<Cut> newCuts) {
         return next(newDown, newCuts, drained);
+    }
+
+    /** Returns a copy in which a node is up, although its link to another node is cut. */
+    public NodeAvailability withUpBehindCut(NodeId node, NodeId otherEnd) {
+        return withReach(
+                without(down, node),
+                Stream.concat(cuts.stream(), Stream.of(Cut.between(node, otherEnd)))
+                        .toList());
     }
 
     public NodeAvailability withDrained(NodeId node, boolean isDrained) {
