@@ -73,9 +73,6 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** Whether the client has used a queue that this node cannot serve alone. */
     private boolean needsOtherNodes;
 
-    /** Whether this node has been isolated ever since the client connected. */
-    private boolean beganInIsolation;
-
     private boolean isSentAway;
     private boolean hasYielded;
     private int uncheckedFrames;
@@ -89,8 +86,6 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
         this.memoryWatch = context.broker().memory().connections().releases().watch(context.loop(), this::retryMemory);
         this.heartbeat = new Heartbeat(context.loop().nowMillis());
         this.connectedAtMillis = context.loop().wallMillis();
-        this.beganInIsolation =
-                !context.broker().queues().placement().isolation().isEmpty();
     }
 
     // Protocol-specific operations.
@@ -140,19 +135,19 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
 
     /** Must be called with each queue that the client publishes to, consumes from or waits for. */
     final void uses(QueuePort queue) {
-        needsOtherNodes = needsOtherNodes || queue.needsOtherNodes();
+        if (!needsOtherNodes && queue.needsOtherNodes()) {
+            needsOtherNodes = true;
+            checkIsolation();
+        }
     }
 
     /**
      * Sends the client away if this node is isolated from one of the client's queues, because the node cannot learn of a
-     * failover. A client that has connected during the isolation stays: it may have no other node, and would reconnect
-     * in a loop.
+     * failover.
      */
     private void checkIsolation() {
-        String isolation = context.broker().queues().placement().isolation();
-        beganInIsolation &= !isolation.isEmpty();
-        if (needsOtherNodes && !beganInIsolation) {
-            sendAwayIfCut(isolation);
+        if (needsOtherNodes) {
+            sendAwayIfCut(context.broker().queues().placement().isolation());
         }
     }
 

@@ -220,6 +220,9 @@ class CutLinkClientsTest {
             expectClose(publisher, ISOLATED);
             await().until(() -> failures.toString().contains(ISOLATED));
         }
+        Channel late = channel(nodes.get(2));
+        late.basicPublish("", "x-elastic", null, new byte[0]);
+        expectClose(late, ISOLATED);
         local.basicPublish("", "own", null, new byte[0]);
         local.waitForConfirmsOrDie();
         assertThat(channel(nodes.get(2)).basicGet("own", true)).isNotNull();

@@ -3,11 +3,13 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the clients of a node see when the node loses most of its cluster, through a partition or because nodes stop. */
@@ -62,7 +64,7 @@ class IsolatedNodeTest extends ReplicationScenario {
     }
 
     @Test
-    void anIsolatedNodeKeepsServingItsClassicQueueAndSendsOtherClientsAwayOnlyOnce() throws IOException {
+    void anIsolatedNodeKeepsServingItsClassicQueueAndSendsEveryClientOfAQuorumQueueAway() throws IOException {
         start(3);
         QueueHistory own = cluster.declare(leader, "own", Map.of());
         QueueClient local = cluster.connect(leader, own).consume(1);
@@ -72,19 +74,40 @@ class IsolatedNodeTest extends ReplicationScenario {
 
         expectService(leader, List.of(local, late), NOTICE_MILLIS);
         assertThat(early.isOpen()).isFalse();
-        late.publish(1);
-        cluster.await("the close", 1_100, () -> !late.isOpen());
 
-        QueueClient returned = send(leader);
-        local.publish(1);
-        expectService(leader, List.of(local, returned), 8_000);
-        assertThat(local.received()).hasSize(1).isEqualTo(local.confirmed);
+        late.publish(1);
+        List<QueueClient> others =
+                List.of(late, send(leader), cluster.connect(leader, queue).consume(1));
+        QueueClient newLocal = cluster.connect(leader, own);
+        cluster.run(20);
+        assertThat(others).noneMatch(QueueClient::isOpen);
+
+        newLocal.publish(1);
+        expectService(leader, List.of(local, newLocal), 8_000);
+        assertThat(local.received()).hasSize(1).isEqualTo(newLocal.confirmed);
 
         faults.healNetwork();
-        awaitConfirms(returned);
-        cluster.run(2_000);
-        faults.isolate(leader);
-        cluster.await("the close in the next partition", NOTICE_MILLIS, () -> !returned.isOpen());
+        cluster.await("the end of the isolation", () -> !leader.isIsolated());
+        publish(leader, 1);
+    }
+
+    /** The first node leads the catalog, and the second one leads the queue. */
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "1, false", "1, true"})
+    void anElectionOrAFailoverSendsNoNewClientAway(int index, boolean isSilent) throws IOException {
+        start(3);
+        ClusteredNode lost = cluster.nodes().get(index);
+        if (isSilent) {
+            faults.isolate(lost);
+        } else {
+            faults.crash(lost);
+        }
+        List<QueueClient> publishers = new ArrayList<>();
+        for (int i = 0; i < 16; i++) {
+            publishers.add(send(cluster.nodes().get(2)));
+            cluster.run(500);
+        }
+        publishers.forEach(this::awaitConfirms);
     }
 
     @Test

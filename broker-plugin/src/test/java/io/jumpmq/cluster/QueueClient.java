@@ -41,9 +41,6 @@ final class QueueClient implements SimulatedClient.Listener {
     final List<String> nacked = new ArrayList<>();
     final List<Delivery> deliveries = new ArrayList<>();
 
-    /** Whether its node was isolated from the cluster when it connected, and at each of its ticks since. */
-    boolean beganInIsolation;
-
     private final ReplicatedCluster cluster;
     private final ConfirmLedger.Account account;
     private final SimulatedClient peer;
@@ -58,7 +55,6 @@ final class QueueClient implements SimulatedClient.Listener {
         this.cluster = cluster;
         this.node = node;
         this.queue = queue;
-        this.beganInIsolation = node.isIsolated();
         this.account = cluster.ledger.openAccount();
         this.peer = new SimulatedClient(node.broker(), account.number(), loop, this, PROPERTIES);
         peer.send(CHANNEL, new Method.ChannelOpen());
@@ -198,10 +194,9 @@ final class QueueClient implements SimulatedClient.Listener {
         peer.hangUp();
     }
 
-    /** Lets the connection run its periodic checks while its node is isolated, and until it has seen the end of that. */
+    /** Lets the connection run its periodic checks while its node is isolated. */
     void tickIfIsolated() {
-        if (node.isIsolated() || beganInIsolation) {
-            beganInIsolation &= node.isIsolated();
+        if (node.isIsolated()) {
             peer.tick();
         }
     }

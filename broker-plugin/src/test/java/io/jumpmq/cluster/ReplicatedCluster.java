@@ -271,7 +271,7 @@ final class ReplicatedCluster {
 
     /**
      * Checks that a node has closed a connection because of its isolation only after a cut or a pause, since crashes
-     * alone isolate no node, and that the client cannot be reconnecting in a loop.
+     * alone isolate no node.
      */
     void sentAway(QueueClient client) {
         trace(client + " is sent away");
@@ -279,9 +279,6 @@ final class ReplicatedCluster {
         assertThat(faults.maySilenceNodes())
                 .as("%s is sent away after a cut or a pause", client)
                 .isTrue();
-        assertThat(client.beganInIsolation)
-                .as("%s is sent away, although it has connected to an isolated node", client)
-                .isFalse();
     }
 
     /** Checks that no other consumer still holds the delivered message or its bucket, unless a fault explains it. */
