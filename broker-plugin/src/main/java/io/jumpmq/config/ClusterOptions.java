@@ -177,7 +177,7 @@ public final class ClusterOptions {
             Kind.wholeNumber(0, 1_000),
             null,
             "With dns or k8s discovery: how many nodes the first node must discover before it forms a cluster. If"
-                    + " unset, it forms one once DNS has not changed for 10 seconds, even if it finds only itself.");
+                    + " unset, it waits until it finds another node, and DNS has not changed for 10 seconds.");
 
     public static final Option<Integer> K8S_FIRST_ORDINAL = new Option<>(
             "cluster_formation.k8s.ordinal_start",

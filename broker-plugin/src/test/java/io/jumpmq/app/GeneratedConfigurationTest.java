@@ -181,7 +181,10 @@ class GeneratedConfigurationTest {
         return start(ordinal, host, environment);
     }
 
-    /** Bitnami's chart starts each pod when the previous one is ready, also after a restart of all pods. */
+    /**
+     * Bitnami's chart starts each pod when the previous one is ready, also after a restart of all pods. So the first pod
+     * founds the cluster alone, for which the user adds the size hint.
+     */
     @Test
     void bitnamisPodsStartOneByOne() throws Exception {
         write("cookie", "a cookie that all pods share");
@@ -189,6 +192,7 @@ class GeneratedConfigurationTest {
         String settings = DISCOVERY + """
                 default_user = user
                 loopback_users.user = false
+                cluster_formation.target_cluster_size_hint = 1
                 cluster_formation.node_cleanup.interval = 10
                 cluster_formation.node_cleanup.only_log_warning = true
                 cluster_partition_handling = autoheal

@@ -13,19 +13,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes a new node found or join a cluster. It repeats peer discovery until this node may found a cluster, or another
  * node admits it to an existing one. It runs on the thread that starts the node.
  */
 final class ClusterFormation {
-    private static final Logger LOG = LoggerFactory.getLogger("jumpmq.cluster");
-
     /**
-     * If no expected cluster size is configured, the list of discovered nodes counts as complete once it has not
-     * changed for this long.
+     * If no expected cluster size is configured, the list of discovered nodes counts as complete once it has another
+     * node, and has not changed for this long. A node that finds only itself cannot tell whether DNS is incomplete.
      */
     static final long SETTLE_MILLIS = 10_000;
 
@@ -76,7 +72,6 @@ final class ClusterFormation {
             long unchangedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - changedNanos);
             Optional<String> obstacle = obstacle(settings, seeds, silent, unchangedMillis);
             if (obstacle.isEmpty()) {
-                warnIfUnsure(seeds);
                 return true;
             }
             report.at(obstacle.get());
@@ -117,12 +112,9 @@ final class ClusterFormation {
                     seeds.others().isEmpty()
                             ? noAddresses(discovery)
                             : "waiting for the node with the lowest address in " + discovery + " to found a cluster");
-        } else if (discovery.isDynamic() && seen < settings.expectedSize().orElse(1)) {
-            return Optional.of(
-                    "found " + seen + " of " + settings.expectedSize().orElse(1) + " nodes ("
-                            + ClusterOptions.EXPECTED_SIZE.key() + ") in " + discovery
-                            + "; waiting for the others before founding a cluster"
-                            + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
+        } else if (discovery.isDynamic() && seen < settings.expectedSize().orElse(2)) {
+            return Optional.of(tooFewNodes(settings, seen)
+                    + " (Kubernetes needs podManagementPolicy: Parallel and publishNotReadyAddresses: true)");
         } else if (seeds.others().size() - silent.size() < seeds.answersNeeded()) {
             return Optional.of(
                     "waiting for other nodes to respond before founding a cluster (" + String.join("; ", silent) + ")");
@@ -133,20 +125,17 @@ final class ClusterFormation {
         return Optional.empty();
     }
 
-    private static String noAddresses(Discovery discovery) {
-        return "waiting for " + discovery + " to resolve to addresses" + NOT_READY_PODS;
+    private static String tooFewNodes(ClusterSettings settings, int seen) {
+        String hint = ClusterOptions.EXPECTED_SIZE.key();
+        return settings.expectedSize()
+                .map(size -> "found " + seen + " of " + size + " nodes (" + hint + ") in " + settings.discovery()
+                        + "; waiting for the others before founding a cluster")
+                .orElse("found no other node in " + settings.discovery() + "; for a cluster of one node, set " + hint
+                        + " = 1. Waiting for another node before founding a cluster");
     }
 
-    private void warnIfUnsure(Discovery.Seeds seeds) {
-        if (settings.discovery().isDynamic()
-                && settings.expectedSize().isEmpty()
-                && seeds.others().isEmpty()) {
-            LOG.warn(
-                    "Founding a cluster although {} lists no other node. If others exist, they will form a separate cluster: set {} to"
-                            + " the number of nodes to rule that out",
-                    settings.discovery(),
-                    ClusterOptions.EXPECTED_SIZE.key());
-        }
+    private static String noAddresses(Discovery discovery) {
+        return "waiting for " + discovery + " to resolve to addresses" + NOT_READY_PODS;
     }
 
     /**

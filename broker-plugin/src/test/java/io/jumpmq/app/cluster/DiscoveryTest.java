@@ -112,10 +112,22 @@ class DiscoveryTest {
 
     @Test
     void withoutAnExpectedNumberANodeWaitsUntilDnsHasSettled() {
-        hosts.set("mq.test", 11);
+        hosts.set("mq.test", 11, 12);
         ClusterSettings node = node("n1", DNS, DNS_NAME, "cluster.port = 127.0.0.11:1");
         assertThat(obstacle(node, SETTLED - 1).orElseThrow()).contains("target_cluster_size_hint is not set");
         assertThat(obstacle(node, SETTLED)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {DNS, K8S})
+    void aNodeThatFindsOnlyItselfFoundsAClusterOnlyIfOneNodeIsExpected(String backend) {
+        hosts.set("mq.test", 11).set("mq-0.mq", 11);
+        String port = "cluster.port = 127.0.0.11:1";
+        String one = "cluster_formation.target_cluster_size_hint = 1";
+        assertThat(obstacle(node("rabbit@mq-0.mq", backend, DNS_NAME, port), Long.MAX_VALUE))
+                .hasValueSatisfying(reason -> assertThat(reason).contains("found no other node", one));
+        assertThat(obstacle(node("rabbit@mq-0.mq", backend, DNS_NAME, port, one), 0))
+                .isEmpty();
     }
 
     @Test
