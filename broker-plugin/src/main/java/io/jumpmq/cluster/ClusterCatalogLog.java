@@ -285,13 +285,22 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         if (refusal != null) {
             return confirmIfRedeclared(batch) ? new Outcome.Committed(List.of()) : refusal;
         }
-        if (Authors.isUser(batch.user()) && !catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)) {
+        if (Authors.isUser(batch.user()) && isUpgrading()) {
             return new Outcome.Refused(
                     0,
                     new AmqpException(
                             ReplyCode.PRECONDITION_FAILED, "the cluster is finishing its upgrade: try again"));
         }
         return isDiskFull() && !takesAway(batch, false) ? Outcome.noRoom() : null;
+    }
+
+    /**
+     * Whether the catalog still has the rules of a release before 1.1.0. The nodes raise its version as soon as they have a
+     * quorum, and accept no user's command before that.
+     */
+    boolean isUpgrading() {
+        return !catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)
+                || catalog().isRaiseDue();
     }
 
     private void requireProposable(Command command) {

@@ -205,7 +205,7 @@ public final class ClusterNode {
     /** Founds a cluster with this node as its first member, and with this node's catalog. */
     public void found(RaftStore store) throws IOException {
         UUID cluster = Lineage.foundedBy(self, new UUID(wiring.random.nextLong(), wiring.random.nextLong()));
-        goOn(store, Founding.found(store, cluster, wiring.self, log.catalog().snapshotWithHistories()));
+        goOn(store, Founding.found(store, cluster, wiring.self, log.catalog()));
         LOG.info("Founded a new cluster with id {}", cluster);
     }
 
@@ -292,8 +292,8 @@ public final class ClusterNode {
                     return broker.commands().releaseEarlierIncarnations();
                 })
                 .thenRun(() -> {
-                    if (!log.catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)) {
-                        throw new IllegalStateException("the records of the members are not upgraded yet");
+                    if (log.isUpgrading()) {
+                        throw new IllegalStateException("the catalog version is not raised yet");
                     }
                 });
     }
@@ -530,10 +530,9 @@ public final class ClusterNode {
 
     /**
      * Proposes this node's member record again if its address, name, release or catalog version has changed. It also
-     * does so when the cluster is ready to begin replicating queues, because replication is switched on as a side
-     * effect of that {@code AdmitMember} command.
+     * does so when the cluster is ready for a higher catalog version, because {@code AdmitMember} raises that version.
      *
-     * <p>A member that is recorded with a release before 0.4.0 can return only after an upgrade. Its record is raised
+     * <p>A member that is recorded with a release before 1.1.0 can return only after an upgrade. Its record is raised
      * without it, so that its absence holds back no feature.
      */
     private void updateMembers(ClusterRecord cluster) {
@@ -543,7 +542,7 @@ public final class ClusterNode {
         }
         if (!wiring.self.equals(recorded)
                 || cluster.versionOf(self) < ClusterRecord.CATALOG_VERSION
-                || log.catalog().isReplicationDue()) {
+                || log.catalog().isRaiseDue()) {
             record(wiring.self, ClusterRecord.CATALOG_VERSION);
         } else {
             cluster.members().stream()

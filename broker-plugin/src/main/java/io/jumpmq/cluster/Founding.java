@@ -1,7 +1,8 @@
 package io.jumpmq.cluster;
 
+import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.cluster.Member;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.impl.log.DefaultRaftGroupMembersViewOrBuilder;
@@ -33,8 +34,7 @@ final class Founding {
     private Founding() {}
 
     /** Writes the Raft state of a cluster with only this member, and returns it. */
-    static RestoredRaftState found(RaftStore store, UUID cluster, Member first, List<Change> catalog)
-            throws IOException {
+    static RestoredRaftState found(RaftStore store, UUID cluster, Member first, Catalog catalog) throws IOException {
         RaftEndpoint self = new Voter(first.id());
         RaftGroupMembersView members = new DefaultRaftGroupMembersViewOrBuilder()
                 .setLogIndex(0)
@@ -71,9 +71,9 @@ final class Founding {
                 List.of());
     }
 
-    private static List<Change> snapshot(UUID cluster, Member first, List<Change> catalog) {
-        List<Change> all = new ArrayList<>(catalog);
-        all.addAll(ClusterRecord.founding(cluster, first));
+    private static List<Change> snapshot(UUID cluster, Member first, Catalog catalog) {
+        List<Change> all = new ArrayList<>(catalog.snapshotWithHistories());
+        all.addAll(Decisions.found(catalog, cluster, first));
         return all;
     }
 

@@ -3,8 +3,6 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -236,17 +234,6 @@ class AbsentNodeTest {
         tick.run();
         tick.run();
         assertThat(queues(first)).contains("exclusive");
-    }
-
-    @Test
-    void theQueuesOfAnAbsentNodeAreKeptUntilAllNodesAreUpgraded() {
-        cluster.nodes()
-                .forEach(
-                        node -> catalog(node).apply(new Change.CatalogVersionRaised(ClusterRecord.NODE_LIFECYCLE - 1)));
-        await(third.clusterNode().releaseTransientQueues());
-        third.crash();
-        cluster.run(30_000);
-        assertThat(queues(first)).containsExactly("durable", "exclusive", "transient");
     }
 
     @Test

@@ -59,6 +59,7 @@ final class ClusteredNode {
     private TransferLimits limits = TransferLimits.DEFAULT;
     private long segmentBytes = SimulatedStore.SEGMENT;
     private Capacities capacities = Capacities.DEFAULT;
+    private ClusterTimeouts timeouts = ClusterTimeouts.DEFAULT;
     private boolean drawsTurns;
     private long takenKeyBytes;
     private Duration flushEvery = Duration.ZERO;
@@ -174,6 +175,11 @@ final class ClusteredNode {
     /** Shows the observer this node's catalog after each log entry. */
     void observe(Consumer<Catalog> newObserver) {
         observer = newObserver;
+    }
+
+    /** Sets the timeouts from the node's next start on. */
+    void timeouts(ClusterTimeouts newTimeouts) {
+        timeouts = newTimeouts;
     }
 
     SimulatedStore store() {
@@ -363,7 +369,7 @@ final class ClusteredNode {
                             its,
                             history.watch(name(), SimulatedDisks.recorder(opened)),
                             new Random(random.nextLong())),
-                    ClusterTimeouts.DEFAULT,
+                    timeouts,
                     commitsPerSnapshot);
             cluster = made;
             ClusterCatalogLog log = (ClusterCatalogLog) made.log();

@@ -3,8 +3,6 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
-import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -35,7 +33,7 @@ class TemporaryQueuesTest {
     private final ClusteredNode survivor = cluster.addThree();
     private final ClusteredNode home = cluster.nodes().get(2);
     private final Session atHome;
-    private final Session elsewhere;
+    private Session elsewhere;
 
     private final class Session {
         final List<Method> received = new ArrayList<>();
@@ -89,12 +87,15 @@ class TemporaryQueuesTest {
         cluster.run(1_000);
     }
 
-    /** Disables eviction, as a member of an older release would. */
-    private void disableEviction() {
-        Change older = new Change.CatalogVersionRaised(ClusterRecord.QUEUE_EVICTION - 1);
-        cluster.nodes().stream()
-                .filter(ClusteredNode::isUp)
-                .forEach(node -> node.broker().broker().catalog().apply(older));
+    /** Restarts the other nodes with the timeout 0, which disables eviction. */
+    private void disableEviction() throws IOException {
+        for (ClusteredNode node : cluster.nodes().subList(0, 2)) {
+            node.timeouts(new ClusterTimeouts(ClusterTimeouts.DEFAULT.propagationMillis(), 0));
+            node.crash();
+            cluster.start(node);
+            cluster.await("the restart", 20_000, node::hasBegun);
+        }
+        elsewhere = new Session(survivor);
     }
 
     private void expectNotFoundWithin(long millis) {
@@ -176,11 +177,11 @@ class TemporaryQueuesTest {
     }
 
     @Test
-    void aDeclarationFailsAfterThirtySecondsWithoutAnEviction() {
+    void aDeclarationFailsAfterThirtySecondsWithoutAnEviction() throws IOException {
+        disableEviction();
         home.crash();
         elsewhere.send(DECLARE);
         cluster.run(500);
-        disableEviction();
         assertThat(elsewhere.answersWithin(29_000)).isEmpty();
         expectNotFoundWithin(2_000);
     }
@@ -191,15 +192,5 @@ class TemporaryQueuesTest {
         cluster.nodes().get(1).crash();
         elsewhere.send(DECLARE);
         expectNotFoundWithin(10_000);
-    }
-
-    @Test
-    void untilAllNodesAreUpgradedNothingIsEvictedAndADeclarationFailsWithoutWaiting() {
-        disableEviction();
-        home.crash();
-        elsewhere.send(DECLARE);
-        expectNotFoundWithin(2_000);
-        cluster.run(25_000);
-        assertThat(queues()).containsExactly("control");
     }
 }

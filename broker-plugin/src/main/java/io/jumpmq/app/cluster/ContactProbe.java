@@ -56,7 +56,7 @@ public final class ContactProbe implements LaneHandler {
     }
 
     /**
-     * Checks that no other node of the cluster runs a release before 0.4.0. A node that does
+     * Checks that no other node of the cluster runs a release before 1.1.0. A node that does
      * not answer passes this check; if it is too old, its link is refused later.
      *
      * @param cluster the cluster as this node's data directory records it

@@ -141,12 +141,19 @@ public final class Catalog {
     }
 
     /**
-     * Whether an upgraded cluster can now switch to replicated queues: all members support them, and no queue move that
-     * an older release began is still running. The next {@link Command.AdmitMember} makes the switch. Call it on the
-     * catalog's loop.
+     * The highest catalog version that the cluster may switch to now. Replication must wait for a queue move that an
+     * older release began, because that queue has messages on two nodes, which no replica set can describe.
      */
-    public boolean isReplicationDue() {
-        return cluster.awaitsOnlyMoves() && !replicas.hasOldMoves();
+    public int versionCeiling() {
+        return replicas.hasOldMoves() ? ClusterRecord.REPLICATION - 1 : Integer.MAX_VALUE;
+    }
+
+    /**
+     * Whether all members support a higher catalog version, and nothing holds it back. The next {@link
+     * Command.AdmitMember} raises it. Call it on the catalog's loop.
+     */
+    public boolean isRaiseDue() {
+        return cluster.version() < versionCeiling() && cluster.allKnow(cluster.version() + 1);
     }
 
     /** The members that have started at least once, by id. On the catalog's loop. */

@@ -27,8 +27,8 @@ final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
     static final int NONCE_BYTES = 32;
 
-    /** The versions before 0.4.0, which cannot share a cluster with this release. */
-    private static final Pattern TOO_OLD = Pattern.compile("0\\.[123]\\..*");
+    /** The versions before 1.1.0, which cannot share a cluster with this release. */
+    private static final Pattern TOO_OLD = Pattern.compile("(0|1\\.0)\\..*");
 
     /** The role of the node that proves that it knows the secret: the connecting or the accepting node. */
     enum Part {
@@ -153,8 +153,7 @@ final class Handshake {
                     "'" + peer.name() + "' runs JumpMQ " + peer.version()
                             + ", which cannot share a cluster with version "
                             + self.version() + " on '" + self.name()
-                            + "': stop all nodes and routers and upgrade them together, or first upgrade each one to "
-                            + (peer.version().startsWith("0.1.") ? "0.2.0, and then to " : "") + "0.5.0");
+                            + "': stop all nodes and routers and upgrade them together, or first upgrade each one to 1.1.0");
         }
     }
 

@@ -28,7 +28,7 @@ class BalanceUpgradeTest {
 
     @BeforeEach
     void foundCluster() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);
     }
 

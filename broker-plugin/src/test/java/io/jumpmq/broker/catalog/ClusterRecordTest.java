@@ -39,7 +39,7 @@ class ClusterRecordTest {
 
     @BeforeEach
     void found() {
-        ClusterRecord.founding(new UUID(1, 2), member(ONE, "n1")).forEach(catalog::apply);
+        OldClusters.founding(new UUID(1, 2), member(ONE, "n1")).forEach(catalog::apply);
         perform(new Command.CreateVhost("/", "", Set.of()));
         perform(new Command.AdmitMember(member(TWO, "n2"), 1));
     }
@@ -89,6 +89,42 @@ class ClusterRecordTest {
     }
 
     @Test
+    void aNewClusterHasTheCurrentVersionAndItsQuorumQueuesHaveAReplica() {
+        Catalog alone = withQuorumQueue();
+
+        alone.applyAll(Decisions.found(alone, new UUID(1, 2), member(ONE, "n1")));
+
+        assertThat(alone.cluster().version()).isEqualTo(ClusterRecord.CATALOG_VERSION);
+        assertThat(alone.isRaiseDue()).isFalse();
+        assertThat(alone.requireVhost("/").requireQueue("q").replicas()).isNotNull();
+    }
+
+    @Test
+    void theOnlyNodeOfAClusterThatWasFoundedAtVersion1RaisesTheVersion() {
+        Catalog alone = withQuorumQueue();
+        alone.applyAll(OldClusters.founding(new UUID(1, 2), member(ONE, "n1")));
+        assertThat(alone.isRaiseDue()).isTrue();
+
+        alone.applyAll(
+                Decisions.decide(alone, new Command.AdmitMember(member(ONE, "n1"), ClusterRecord.CATALOG_VERSION)));
+
+        assertThat(alone.cluster().version()).isEqualTo(ClusterRecord.CATALOG_VERSION);
+        assertThat(alone.isRaiseDue()).isFalse();
+        assertThat(alone.requireVhost("/").requireQueue("q").replicas()).isNotNull();
+    }
+
+    private static Catalog withQuorumQueue() {
+        Catalog alone = empty();
+        FieldTable quorum = FieldTable.of(Map.of("x-queue-type", "quorum"));
+        for (Command command : List.of(
+                new Command.CreateVhost("/", "", Set.of()),
+                new Command.DeclareQueue("/", "q", true, false, false, quorum, ONE.operator()))) {
+            alone.applyAll(Decisions.decide(alone, command));
+        }
+        return alone;
+    }
+
+    @Test
     void aOneNodeClusterRaisesItsCatalogVersionForTheFirstNegativeDeliveryLimit() {
         FieldTable unlimited = FieldTable.of(Map.of("x-queue-type", "quorum", "x-delivery-limit", -1L));
         for (Command command : List.of(
@@ -96,7 +132,7 @@ class ClusterRecordTest {
                 new Command.SetPolicy(
                         "/", Policy.of("p", "", Policy.Target.QUEUES, 0, Map.of("delivery-limit", -1L), false)))) {
             Catalog alone = empty();
-            ClusterRecord.founding(new UUID(1, 2), member(ONE, "n1")).forEach(alone::apply);
+            OldClusters.founding(new UUID(1, 2), member(ONE, "n1")).forEach(alone::apply);
             Decisions.decide(alone, new Command.CreateVhost("/", "", Set.of())).forEach(alone::apply);
             assertThat(Decisions.decide(alone, command)).hasSize(2).endsWith(new Change.CatalogVersionRaised(3));
         }

@@ -37,7 +37,7 @@ class DeletionProtectionTest {
 
     @Test
     void deletionProtectionAndOlderNodesCannotBeInTheSameCluster() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
         Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 4);
         node.run(PROTECT);

@@ -74,7 +74,7 @@ class DeliveryLimitTest {
 
     @Test
     void aNegativeLimitIsRefusedUntilAllNodesAreUpgraded() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);
         assertThat(Decisions.decide(catalog.catalog, policy(-1, false)))
                 .as("in a new cluster, it keeps older nodes out")

@@ -27,7 +27,7 @@ class NodeLifecycleTest {
     private final CatalogUnderTest catalog = new CatalogUnderTest();
 
     private void formCluster(int secondNodesVersion) {
-        ClusterRecord.founding(new UUID(1, 1), new Member(STAYING.node(), "n1", "one", 1, "test"))
+        OldClusters.founding(new UUID(1, 1), new Member(STAYING.node(), "n1", "one", 1, "test"))
                 .forEach(catalog.catalog::apply);
         catalog.run(new Command.AdmitMember(new Member(ABSENT.node(), "n2", "two", 1, "test"), secondNodesVersion));
         catalog.run(new Command.ReleaseNode(STAYING));
@@ -99,7 +99,7 @@ class NodeLifecycleTest {
 
     @Test
     void anOlderNodeCannotJoinANodeThatHasKeptATransientExchange() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(STAYING.node(), "n1", "one", 1, "test"))
+        OldClusters.founding(new UUID(1, 1), new Member(STAYING.node(), "n1", "one", 1, "test"))
                 .forEach(catalog.catalog::apply);
         catalog.run(new Command.ReleaseNode(STAYING));
         catalog.run(new Command.DeclareExchange(

@@ -72,7 +72,7 @@ class OperatorWeightTest {
     }
 
     private void found() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
     }
 

@@ -114,7 +114,7 @@ class QueueChangesTest {
         Command.AdmitMember older = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.4.0"), 7);
         CatalogUnderTest mixed = new CatalogUnderTest();
         for (CatalogUnderTest each : List.of(test, mixed)) {
-            ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "v"))
+            OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "v"))
                     .forEach(each.catalog::apply);
             each.queue("q", QUORUM);
         }

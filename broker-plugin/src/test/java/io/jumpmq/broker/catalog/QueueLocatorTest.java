@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
@@ -35,7 +36,7 @@ class QueueLocatorTest {
 
     @BeforeEach
     void found() {
-        ClusterRecord.founding(new UUID(1, 1), member(1)).forEach(catalog.catalog::apply);
+        Decisions.found(catalog.catalog, new UUID(1, 1), member(1)).forEach(catalog.catalog::apply);
         for (int number = 1; number <= 3; number++) {
             catalog.run(new Command.AdmitMember(member(number), ClusterRecord.CATALOG_VERSION));
             catalog.run(new Command.ReleaseNode(node(number)));

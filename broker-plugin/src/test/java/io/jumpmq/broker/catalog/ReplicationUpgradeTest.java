@@ -66,11 +66,11 @@ class ReplicationUpgradeTest {
         long site = cluster.queue("q").site().id();
         upgrade(1, 2, 3);
         assertThat(cluster.catalog.cluster().replicates()).isFalse();
-        assertThat(cluster.catalog.isReplicationDue()).isFalse();
+        assertThat(cluster.catalog.isRaiseDue()).isFalse();
         for (QueueMove.Step step : List.of(QueueMove.Step.HOLD, QueueMove.Step.END)) {
             cluster.run(new Command.StepMove(V, "q", site, step, cluster.catalog.incarnation(node(1))));
         }
-        assertThat(cluster.catalog.isReplicationDue()).isTrue();
+        assertThat(cluster.catalog.isRaiseDue()).isTrue();
         cluster.admit(3, REPLICATION);
         assertThat(cluster.set("q").replicas()).containsExactly(new Replica(node(2), site, 1));
     }

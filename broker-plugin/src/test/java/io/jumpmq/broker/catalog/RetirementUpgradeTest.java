@@ -38,7 +38,7 @@ class RetirementUpgradeTest {
             node.queue(queue, Map.of());
             node.run(new Command.Bind(V, "x", DestinationKind.QUEUE, queue, "1", FieldTable.EMPTY, CONNECTION));
         }
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
     }
 

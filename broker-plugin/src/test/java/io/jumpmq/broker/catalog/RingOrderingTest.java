@@ -100,7 +100,7 @@ class RingOrderingTest {
     }
 
     private void foundClusterAndAdmitOlderNode() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);
         catalog.run(new Command.AdmitMember(
                 new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), ClusterRecord.ORDERED_RINGS - 1));

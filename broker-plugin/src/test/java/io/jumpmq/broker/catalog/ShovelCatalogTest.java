@@ -118,7 +118,7 @@ class ShovelCatalogTest {
 
     @Test
     void aClusterWithANodeOfCatalogVersion6DecidesAsThatNodeDoes() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
         Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.3.0"), 6);
         Command discarding = new Command.SetShovel(shovel("a", "q").discarding());
@@ -143,7 +143,7 @@ class ShovelCatalogTest {
 
     @Test
     void aBufferKeepsItsBindingAndItsPlaceOnARingOnceAllNodesRefuseToRemoveThem() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
         node.run(new Command.DeclareExchange(
                 V, "ring", "x-consistent-hash", true, false, false, FieldTable.EMPTY, TestIds.NODE.operator()));
@@ -183,7 +183,7 @@ class ShovelCatalogTest {
     @ParameterizedTest
     @MethodSource("valuesThatOlderNodesRefuse")
     void aValueThatOlderNodesRefuseWaitsForTheirUpgrade(String key, Object given, String named) {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
         Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 6);
         FieldTable value = shovel("a", "q").value().with(key, given);
@@ -198,7 +198,7 @@ class ShovelCatalogTest {
 
     @Test
     void shovelsAndOlderNodesCannotBeInTheSameCluster() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
         Command admitOlder = new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), 5);
         Command declare = new Command.SetShovel(shovel("a", "q"));

@@ -64,7 +64,7 @@ class SpreadSettingTest {
     }
 
     private void foundCluster() {
-        ClusterRecord.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(node.catalog::apply);
     }
 

@@ -63,17 +63,20 @@ class HandshakeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "true, 0.1.0-SNAPSHOT, 0.2.0",
-        "false, 0.1.0-SNAPSHOT, 0.2.0",
-        "true, 0.2.0, 0.5.0",
-        "false, 0.3.0, 0.5.0"
-    })
-    void aNodeOfAnUnsupportedOldReleaseIsRefusedWithUpgradeInstructions(boolean oldCalls, String version, String next) {
+    @CsvSource({"true, 0.1.0-SNAPSHOT", "false, 0.6.0", "true, 1.0.0", "false, 1.0.0"})
+    void aNodeOfAnUnsupportedOldReleaseIsRefusedWithUpgradeInstructions(boolean oldCalls, String version) {
         NodeIdentity old = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", version);
         talk(with(oldCalls ? old : ONE), with(oldCalls ? ONE : old), Service.QUEUES, null);
         expectRefusal(Refusal.INCOMPATIBLE_VERSION, "'n2' runs JumpMQ " + version);
-        assertThat(caller.end().reason()).contains("upgrade them together", "first upgrade each one to " + next);
+        assertThat(caller.end().reason()).contains("upgrade them together", "first upgrade each one to 1.1.0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1.1.0", "2.0.0", "11.0.0"})
+    void aNodeOfThePreviousOrALaterReleaseIsAccepted(String version) {
+        NodeIdentity other = new NodeIdentity(TWO.cluster(), TWO.incarnation(), TWO.process(), "n2", version);
+        talk(with(other), with(ONE), Service.QUEUES, null);
+        assertThat(called.link).isNotNull();
     }
 
     @Test

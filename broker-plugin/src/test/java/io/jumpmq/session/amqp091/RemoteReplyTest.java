@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.OperatorChannel;
-import io.jumpmq.broker.catalog.ClusterRecord;
+import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.node.NodeId;
@@ -27,7 +27,7 @@ class RemoteReplyTest {
     @BeforeEach
     void awaitReply() throws IOException {
         NodeId far = nodes.far.broker().incarnation().node();
-        ClusterRecord.founding(new UUID(1, 1), new Member(far, "n2", "two", 1, "test"))
+        Decisions.found(nodes.near.broker().catalog(), new UUID(1, 1), new Member(far, "n2", "two", 1, "test"))
                 .forEach(nodes.near.broker().catalog()::apply);
         address = nodes.far.broker().replies().open("token", nodes.far.loop(), reply -> {
             replies.add(reply);

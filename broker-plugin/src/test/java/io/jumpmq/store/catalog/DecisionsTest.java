@@ -7,12 +7,12 @@ import io.jumpmq.broker.catalog.Author;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.OldClusters;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Retirement;
@@ -154,7 +154,7 @@ class DecisionsTest {
     private static Catalog empty() {
         Catalog catalog = new Catalog(ServiceLoader.load(ExchangeType.class), CatalogObserver.NONE);
         Member first = new Member(TestIds.NODE.node(), "n0", "host", 1, "1");
-        ClusterRecord.founding(new UUID(1, 1), first).forEach(catalog::apply);
+        OldClusters.founding(new UUID(1, 1), first).forEach(catalog::apply);
         return catalog;
     }
 

@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog.decision;
 import io.jumpmq.broker.catalog.Author;
 import io.jumpmq.broker.catalog.AuthoredWeightRules;
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
@@ -25,6 +26,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.value.AmqpException;
@@ -33,6 +35,7 @@ import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -75,6 +78,18 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     /** The same for a command whose author is unknown or does not matter. */
     public static List<Change> decide(Catalog catalog, Command command) {
         return decide(catalog, command, Author.OPERATOR);
+    }
+
+    /**
+     * Returns the changes that turn a standalone node's catalog into that of a new cluster. The first member is admitted like any
+     * other, which raises the catalog to the current version.
+     */
+    public static List<Change> found(Catalog catalog, UUID cluster, Member first) {
+        Change founded = new Change.ClusterFounded(cluster, first.id());
+        Catalog copy = new Catalog(catalog.exchangeTypes(), CatalogObserver.NONE);
+        copy.applyAll(catalog.snapshot());
+        copy.apply(founded);
+        return concat(List.of(founded), decide(copy, new Command.AdmitMember(first, ClusterRecord.CATALOG_VERSION)));
     }
 
     /** As {@link #decide}, but the command may unbind the buffer of a shovel, and records no author. */
