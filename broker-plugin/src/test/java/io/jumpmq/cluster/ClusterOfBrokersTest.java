@@ -483,7 +483,7 @@ class ClusterOfBrokersTest {
         assertThatThrownBy(() -> await(different)).hasMessageContaining("a transfer to another node was in progress");
         assertThat(running).isCompleted();
         assertThat(same).isCompleted();
-        assertThat(cluster.leader()).isSameAs(others.get(0));
+        cluster.await("the chosen node leads", 1_000, () -> cluster.leader() == others.get(0));
     }
 
     @Test

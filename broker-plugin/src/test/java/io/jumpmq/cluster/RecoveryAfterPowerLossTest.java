@@ -134,7 +134,8 @@ class RecoveryAfterPowerLossTest {
 
     /** The survivor's directory after it has lost both peers, and then appended these commands to its log. */
     private StoreDisks withUncommitted(Command... commands) {
-        cluster.nodes().subList(1, 3).forEach(cluster.faults::crash);
+        // After a crash, a failover could precede the commands in the log. A pause is noticed only after seconds.
+        cluster.nodes().subList(1, 3).forEach(node -> node.pause(true));
         for (Command command : commands) {
             assertThat(cluster.ask(survivor, command)).isNotDone();
             cluster.run(40);
