@@ -246,15 +246,7 @@ final class StableRingStory extends Story {
             case ROUTER_RECONNECT -> startStep(name, this::startRouterAndRestartItsNode);
             case REPEATED_DECLARATIONS -> quietStep(name, () -> bind(anyNode(), ring.weights()));
             case CLIENT_RECONNECT -> quietStep(name, () -> recoverConnection(anyNode()));
-            case UNCHANGED_IMPORT ->
-                quietStep(
-                        name,
-                        () -> assertThat(operator()
-                                        .post(
-                                                "definitions",
-                                                operator().get("definitions").text())
-                                        .status())
-                                .isIn(200, 204));
+            case UNCHANGED_IMPORT -> importOlderLayoutWithPresentWeights(name);
             case POLICY -> {
                 String definition =
                         pick(List.of("\"ordered\":true", "\"max-length\":100", "\"alternate-exchange\":\"other\""));
@@ -270,6 +262,20 @@ final class StableRingStory extends Story {
                         () -> assertThat(command("queues change " + boundQueue() + " x-max-length=7 --yes"))
                                 .isZero());
         }
+    }
+
+    private void importOlderLayoutWithPresentWeights(String name) throws IOException {
+        ObjectNode present = (ObjectNode) operator().get("definitions").json();
+        if (!ring.digest().equals(file.at("/rings/0/digest").asText())) {
+            counts.add("import with equal weights and other buckets");
+        }
+        present.set("rings", file.path("rings"));
+        quietStep(
+                name,
+                () -> assertThat(operator()
+                                .post("definitions", present.toString())
+                                .status())
+                        .isIn(200, 204));
     }
 
     private void failOver(String name) throws IOException {
@@ -427,7 +433,7 @@ final class StableRingStory extends Story {
                     step("bind: " + queue, APPLICATION, () -> bind(anyNode(), Map.of(queue, weight)));
                 }
             }
-            case 7 -> step("import", OPERATOR, true, this::importFile);
+            case 7 -> step("import", OPERATOR, this::importFile);
             default -> export();
         }
     }
@@ -461,7 +467,7 @@ final class StableRingStory extends Story {
         }
     }
 
-    /** The import is refused if the file contradicts a queue, or lacks one of the ring. */
+    /** The import is refused if the file contradicts a queue. */
     private void importFile() {
         Api.Answer answer = operator().post("definitions", file.toString());
         RingRecord after = agreedRing();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A key moves only when a user, a definitions file or a retirement changes a weight, or an operator imports or reverts the
+ * A key moves only when a user, a definitions file or a retirement changes a weight, or an operator reverts the
  * ring. A bind that undoes an operator's or a file's weight is listed with that author.
  */
 class StableRingStoryTest {
@@ -40,6 +40,7 @@ class StableRingStoryTest {
                 Seeds.from(1, 4),
                 1,
                 OUTDATED_EXPORT,
+                "import with equal weights and other buckets",
                 "undone weight",
                 "import that moves keys",
                 "revert that moves keys",

@@ -215,20 +215,6 @@ class DefinitionsTest {
     }
 
     @Test
-    void anImportIsRefusedIfItsRingLacksAQueueThatWasBoundSince() {
-        fill(api, "moving");
-        String file = api.get("definitions").expect(200).text();
-        api.post("bindings/moving/e/orders/q/m3", "{\"routing_key\":\"4\"}").expect(201);
-        assertThat(api.post("definitions", file)
-                        .expect(400)
-                        .json()
-                        .path("reason")
-                        .asText())
-                .contains("rings[0] ('orders')")
-                .contains("queue 'm3'");
-    }
-
-    @Test
     void theDefinitionsOfOneVirtualHostCanBeImportedIntoAnother() {
         fill(api, "moving");
         String file = api.get("definitions/moving").expect(200).text();

@@ -82,7 +82,7 @@ class EditedRingImportTest extends BrokerScene {
         JsonNode report = importInto("%2F");
 
         assertThat(buckets("%2F")).isEqualTo("[['c',10],['a',10],['b',10],['a',10],['d',10]]");
-        assertThat(report.path("summary").asText()).isEqualTo("Imported 4 queues, 1 exchange, 4 bindings, 1 ring.");
+        assertThat(report.path("summary").asText()).isEqualTo("Imported 4 queues, 1 exchange, 4 bindings.");
         assertThat(warnings(report))
                 .singleElement()
                 .asString()
@@ -92,7 +92,7 @@ class EditedRingImportTest extends BrokerScene {
         assertThat(get("problems").findValuesAsText("kind")).doesNotContain("weight_undone");
 
         JsonNode once = ring("%2F");
-        assertThat(warnings(importInto("%2F"))).singleElement().asString().doesNotContain("This import moves");
+        assertThat(warnings(importInto("%2F"))).isEmpty();
         restartWith(file.toString());
         assertThat(ring("%2F")).isEqualTo(once);
         assertThat(problems("definition_differs")).isEmpty();
@@ -151,14 +151,10 @@ class EditedRingImportTest extends BrokerScene {
 
         run("ring set x b=0 --yes");
         JsonNode without = ring("%2F");
-        for (String vhost : List.of("%2F", "fresh")) {
-            assertThat(warnings(importInto(vhost)))
-                    .singleElement()
-                    .asString()
-                    .contains("queue 'b' leaves the ring")
-                    .doesNotContain("This import moves");
-            assertThat(ring(vhost).path("digest")).isEqualTo(without.path("digest"));
-        }
+        assertThat(warnings(importInto("%2F"))).isEmpty();
+        assertThat(ring("%2F")).isEqualTo(without);
+        assertThat(warnings(importInto("fresh"))).singleElement().asString().contains("queue 'b' leaves the ring");
+        assertThat(ring("fresh").path("digest")).isEqualTo(without.path("digest"));
 
         file = (ObjectNode) get("definitions/%2F");
         assertThat(warnings(importInto("%2F"))).isEmpty();
@@ -166,32 +162,29 @@ class EditedRingImportTest extends BrokerScene {
     }
 
     @Test
-    void aFileWithoutBindingsGivesItsWholeRing() {
+    void aFileWithoutBindingsGivesItsWholeRingOnlyToARingWithoutDestinations() {
         file.remove("bindings");
 
         assertThat(warnings(importInto("fresh"))).isEmpty();
         assertThat(buckets("fresh")).isEqualTo(buckets("%2F"));
+        assertThat(warnings(importInto("%2F"))).isEmpty();
+
+        run("ring set x a=3 --yes");
+        JsonNode live = ring("%2F");
+        assertThat(warnings(importInto("%2F"))).singleElement().asString().contains("its weights are left out");
+        assertThat(ring("%2F")).isEqualTo(live);
     }
 
     @Test
-    void anImportWarnsWheneverItMovesKeys() {
-        JsonNode exported = ring("%2F");
+    void anEditOfAnOlderExportMovesOnlyTheKeysThatItsWeightNeeds() {
         api.delete("queues/%2F/c").expect(204);
         bind("x", "c", 10);
-
-        assertThat(warnings(importInto("%2F")))
-                .singleElement()
-                .asString()
-                .contains("its buckets replace those of the existing ring", "moves 66.7% of all keys");
-        assertThat(ring("%2F").path("digest")).isEqualTo(exported.path("digest"));
-
-        file.remove("rings");
-        assertThat(warnings(importInto("%2F"))).isEmpty();
         addShard("d", 10);
+
         assertThat(warnings(importInto("%2F")))
                 .containsExactly("the file's bindings change it: queue 'd' joins with weight 10."
                         + " This import moves 25.0% of all keys");
-        assertThat(warnings(importInto("fresh"))).isEmpty();
+        assertThat(buckets("%2F")).isEqualTo("[['b',10],['a',10],['c',10],['d',10]]");
     }
 
     @Test
@@ -251,18 +244,42 @@ class EditedRingImportTest extends BrokerScene {
         binding("a").put("routing_key", "20");
         addShard("d", 10);
 
+        assertThat(warnings(importInto("%2F"))).contains("its weight is pinned at 10; 'jumpmq ring unpin' ends that");
+        assertThat(warnings(importInto("fresh")))
+                .anyMatch(warning -> warning.matches("its weight is pinned at 10; .* remove the pin from the file.*"));
         for (String vhost : List.of("%2F", "fresh")) {
-            assertThat(warnings(importInto(vhost)))
-                    .anyMatch(warning ->
-                            warning.matches("its weight is pinned at 10; .* remove the pin from the file.*"));
             assertThat(buckets(vhost)).isEqualTo("[['c',10],['a',10],['b',10],['d',10]]");
         }
+    }
 
+    @Test
+    void onlyARingWithoutDestinationsGetsTheFilesPins() {
+        run("ring set x a=10 --pin --yes");
+        file = (ObjectNode) get("definitions/%2F");
+        run("ring unpin x a");
+
+        assertThat(warnings(importInto("%2F"))).singleElement().asString().contains("'jumpmq ring set --pin' adds it");
+        assertThat(get("rings/%2F/x").path("pins")).isEmpty();
+
+        run("ring set x a=10 --pin --yes");
+        unbindAll();
+        binding("a").put("routing_key", "20");
         ((ArrayNode) file.at("/rings/0/pins/0")).set(1, 20);
         assertThat(warnings(importInto("%2F"))).anyMatch(warning -> warning.contains("stays pinned at 10, not 20"));
+
+        unbindAll();
         run("ring unpin x a");
         importInto("%2F");
         assertThat(get("rings/%2F/x").at("/pins/0/weight").asInt()).isEqualTo(20);
+    }
+
+    /** Empties the ring, which keeps its pins and retirements. */
+    private void unbindAll() {
+        for (JsonNode binding : get("exchanges/%2F/x/bindings/source")) {
+            api.delete("bindings/%2F/e/x/q/" + binding.path("destination").asText() + "/"
+                            + binding.path("routing_key").asText())
+                    .expect(204);
+        }
     }
 
     @Test
@@ -296,6 +313,7 @@ class EditedRingImportTest extends BrokerScene {
     @Test
     void theEditedRingAndNotTheWrittenOneDecidesWhetherARetirementIsInTheWay() {
         retireC();
+        unbindAll();
         remove("bindings", "destination", "c");
 
         assertThat(skipped(importInto("%2F"))).as("only the buckets have c").isEmpty();
@@ -304,6 +322,7 @@ class EditedRingImportTest extends BrokerScene {
         file = (ObjectNode) get("definitions/%2F");
         assertThat(file.at("/rings/0/buckets").toString()).contains("\"a\"").doesNotContain("\"c\"");
         addBinding("c", 10);
+        unbindAll();
 
         assertThat(skipped(importInto("%2F")))
                 .as("only the bindings have c")
@@ -317,14 +336,15 @@ class EditedRingImportTest extends BrokerScene {
     @Test
     void aPinKeepsTheFilesBucketsOutUnlessTheBucketsOrTheBindingAgreeWithIt() {
         run("ring set x a=3 --pin --yes");
-        JsonNode pinned = ring("%2F");
+        unbindAll();
 
         JsonNode report = importInto("%2F");
 
         assertThat(skipped(report)).singleElement().asString().startsWith("the weight of 'a' is pinned at 3");
         assertThat(warnings(report)).containsExactly("its weight is pinned at 3; 'jumpmq ring unpin' ends that");
-        assertThat(ring("%2F")).isEqualTo(pinned);
+        assertThat(buckets("%2F")).isEqualTo("[['a',3],['b',10],['c',10]]");
 
+        unbindAll();
         binding("a").put("routing_key", "3");
         report = importInto("%2F");
 
@@ -332,19 +352,19 @@ class EditedRingImportTest extends BrokerScene {
         assertThat(warnings(report)).noneMatch(warning -> warning.contains("is pinned"));
 
         run("ring set x a=10 --pin --yes");
+        unbindAll();
         assertThat(skipped(importInto("%2F"))).isEmpty();
         assertThat(buckets("%2F")).isEqualTo("[['c',10],['a',10],['b',10]]");
     }
 
     @Test
-    void aQueueThatWasBoundAfterTheExportNeedsABindingInTheFile() {
+    void aQueueThatWasBoundAfterTheExportStays() {
         bind("x", "d", 10);
+        JsonNode live = ring("%2F");
 
-        assertThat(api.post("definitions/%2F", file.toString()).expect(400).text())
-                .contains("queue 'd' is bound to the exchange now and is not on this ring");
+        api.post("definitions/%2F", file.toString()).expect(204);
 
-        addBinding("d", 10);
-        assertThat(skipped(importInto("%2F"))).isEmpty();
+        assertThat(ring("%2F")).isEqualTo(live);
     }
 
     @Test
@@ -381,19 +401,21 @@ class EditedRingImportTest extends BrokerScene {
 
         JsonNode report = importInto("%2F");
 
-        assertThat(report.at("/skipped/0/reason").asText()).contains("queue 'c' is retiring");
+        assertThat(warnings(report))
+                .anyMatch(warning -> warning.contains("the queue is retiring"))
+                .noneMatch(warning -> warning.contains("queue 'c' joins"));
         assertThat(get("rings/%2F/x/retirements")).hasSize(1);
         assertThat(buckets("%2F")).contains("'d'").doesNotContain("'c'");
         run("queues resume c --all");
         await().until(() -> buckets("%2F").contains("'c'"));
     }
 
-    /** Either the import comes first, or it is refused for the binding that its ring lacks. */
+    /** Either the import restores the empty ring before the bind, or it starts again and applies only its bindings. */
     @Test
     void anImportDoesNotUndoAConcurrentBind() {
         api.put("queues/%2F/z", "{}").expect(201);
         for (int round = 0; round < 60; round++) {
-            file = (ObjectNode) get("definitions/%2F");
+            unbindAll();
             binding("a").put("routing_key", 11 + round);
             CompletableFuture<?> importing =
                     CompletableFuture.runAsync(() -> api.post("definitions/%2F", file.toString()));
@@ -401,7 +423,6 @@ class EditedRingImportTest extends BrokerScene {
             importing.join();
 
             assertThat(buckets("%2F")).as("round %d", round).contains("'z'");
-            api.delete("bindings/%2F/e/x/q/z/3").expect(204);
         }
     }
 

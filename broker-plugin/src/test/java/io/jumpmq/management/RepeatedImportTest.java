@@ -3,8 +3,10 @@ package io.jumpmq.management;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,13 +38,25 @@ class RepeatedImportTest extends BrokerScene {
     }
 
     @Test
-    void anImportRestoresTheRingAndNamesTheOption() {
+    void anImportWithTheSameWeightsMovesNoKey() {
         JsonNode exported = digest();
-        api.post(IF_CHANGED, export).expect(204);
-        assertThat(createAQueueAgain()).isNotEqualTo(exported);
+        JsonNode live = createAQueueAgain();
+        assertThat(live).isNotEqualTo(exported);
 
-        assertThat(api.post("definitions", export).expect(200).text())
-                .contains("This import moves", "--skip-if-unchanged", "?skip_if_unchanged=true");
+        api.post("definitions", export).expect(204);
+
+        assertThat(digest()).isEqualTo(live);
+    }
+
+    @Test
+    void ringImportRestoresTheLayoutOfAnExport() throws IOException {
+        JsonNode exported = digest();
+        createAQueueAgain();
+        String entry = ((ObjectNode) Api.json(export).at("/rings/0"))
+                .remove(List.of("vhost", "exchange", "authors"))
+                .toString();
+
+        run("ring import x " + Files.writeString(folder.resolve("ring.json"), entry) + " --yes");
 
         assertThat(digest()).isEqualTo(exported);
     }
@@ -52,7 +66,8 @@ class RepeatedImportTest extends BrokerScene {
         String command =
                 "ctl import_definitions --skip-if-unchanged " + Files.writeString(folder.resolve("file"), export);
         assertThat(run(command)).contains("Imported");
-        JsonNode live = createAQueueAgain();
+        run("ring set x a=3 --yes");
+        JsonNode live = digest();
         restart();
 
         assertThat(run(command)).contains("Nothing was imported, because the file is unchanged");

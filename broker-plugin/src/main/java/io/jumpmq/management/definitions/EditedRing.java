@@ -11,7 +11,7 @@ import java.util.Map;
 
 /**
  * A file's ring, after the file's bindings have been applied to it as ordinary binds. The import restores the result in
- * one step. Restoring the written ring and then binding would move keys away and back each time the file is imported.
+ * one step, so that no message is routed by the written ring.
  */
 final class EditedRing {
     private final RingChange<ObjectName> change;

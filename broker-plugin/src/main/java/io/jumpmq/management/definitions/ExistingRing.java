@@ -7,7 +7,6 @@ import io.jumpmq.broker.catalog.OperatorWeight;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.LinkedHashMap;
@@ -95,12 +94,9 @@ final class ExistingRing {
                 .findFirst();
     }
 
-    /** The first of its destinations that another ring lacks. */
-    Optional<ObjectName> lackingIn(RingState<ObjectName> other) {
-        Map<ObjectName, Integer> wanted = other.weights();
-        return weights.keySet().stream()
-                .filter(destination -> !wanted.containsKey(destination))
-                .findFirst();
+    /** Whether another ring has all its destinations. */
+    boolean isWithin(RingState<ObjectName> other) {
+        return other.weights().keySet().containsAll(weights.keySet());
     }
 
     /** The first of its retiring queues that another ring has. Restoring that ring would cancel the retirement. */
@@ -108,10 +104,7 @@ final class ExistingRing {
         return retiring.stream().filter(other.weights()::containsKey).findFirst();
     }
 
-    /** The share of keys that get another destination if a ring replaces this one; 0 if this one routes no key. */
-    double movedBy(RingState<ObjectName> other) {
-        return state.bucketCount() == 0 || state.algorithm() != other.algorithm()
-                ? 0
-                : new RingChange<>(state, other).movement().total();
+    boolean isRetiring(ObjectName destination) {
+        return retiring.contains(destination);
     }
 }

@@ -70,7 +70,7 @@ final class ImportReport {
         warnings.add(new Remark(item, reason));
     }
 
-    /** Notes an element that a node's start leaves out as a rule. Only the log names it. */
+    /** Notes an element that an import leaves out as a rule. Only the log names it. */
     void unneeded(Item item, String reason) {
         unneeded.add(new Remark(item, reason));
     }

@@ -60,6 +60,9 @@ final class RingBindings {
                 return;
             }
         }
+        if (existing.isRetiring(destination)) {
+            element.warn("the queue is retiring, so the binding takes effect when its messages have moved");
+        }
         element.add(bind, List.of(ring, destination));
         boolean isReplaced = plan.startup()
                 .filter(files -> files.isBoundLater(element.fields().node()))
@@ -110,7 +113,7 @@ final class RingBindings {
     private Map<ObjectName, Integer> changes() {
         Map<ObjectName, Integer> changes = weights();
         last.forEach((destination, binding) -> {
-            if (binding.isReplaced || binding.element.isSkipped()) {
+            if (binding.isReplaced || binding.element.isSkipped() || existing.isRetiring(destination)) {
                 changes.remove(destination);
             }
         });
@@ -150,12 +153,8 @@ final class RingBindings {
                 "ring '" + ring.name() + "' in vhost '" + ring.vhost() + "'");
         Map<ObjectName, Integer> changes = changes();
         if (!changes.isEmpty() && !existing.isEmpty()) {
-            new RingRemarks(
-                            ring,
-                            new EditedRing(existing.state(), changes).change(),
-                            existing,
-                            reason -> plan.report().warn(item, reason))
-                    .warnOfBindings();
+            new RingRemarks(ring, existing, reason -> plan.report().warn(item, reason))
+                    .warnOfBindings(new EditedRing(existing.state(), changes).change());
         }
     }
 }

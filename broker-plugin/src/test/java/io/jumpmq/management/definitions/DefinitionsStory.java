@@ -142,7 +142,38 @@ final class DefinitionsStory extends Story {
             Api.Answer copied = to.post(
                     "definitions/copy?report=true", from.get("definitions/%2f").text());
             assertThat(copied.expect(200).json().path("skipped")).isEmpty();
+
+            assertRepeatedImportMovesNoKey(to, export);
         }
+    }
+
+    /** Gives the rings other layouts with the same weights, and imports the export that has the earlier ones. */
+    private void assertRepeatedImportMovesNoKey(Api api, String export) {
+        for (JsonNode ring : Api.json(export).path("rings")) {
+            JsonNode first = ring.at("/buckets/0");
+            if (first.size() == 2 && ring.path("buckets").size() > 1) { // The first run is a queue's.
+                String path = "rings/" + Api.encoded(ring.path("vhost").asText()) + "/"
+                        + Api.encoded(ring.path("exchange").asText());
+                int weight = ring.path("buckets")
+                        .valueStream()
+                        .filter(run -> run.size() == 2 && run.get(0).equals(first.get(0)))
+                        .mapToInt(run -> run.get(1).asInt())
+                        .sum();
+                for (int next : new int[] {0, weight}) {
+                    api.put(path + "/weights", "{\"weights\":{" + first.get(0) + ":" + next + "}}")
+                            .expect(200);
+                }
+                if (!api.get(path).json().path("digest").equals(ring.path("digest"))) {
+                    counts.add("other layout");
+                }
+            }
+        }
+        String digests = "rings?columns=vhost,exchange,digest";
+        JsonNode before = api.get(digests).json();
+
+        api.post("definitions?report=true", export).expect(200);
+
+        assertThat(api.get(digests).json()).isEqualTo(before);
     }
 
     static Connection connect(JumpMq broker) throws IOException {

@@ -348,6 +348,7 @@ class ExportImportTest {
                     "binding",
                     "weights",
                     "revert",
+                    "other layout",
                     "deletion",
                     "amqp")) {
                 assertThat(counts.of(event)).as(event).isPositive();
