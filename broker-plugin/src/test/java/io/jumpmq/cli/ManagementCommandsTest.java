@@ -361,9 +361,6 @@ class ManagementCommandsTest {
         CommandLineRun loaded = CommandLineRun.of(with(experiment, "--load", "30000"));
         assertThat(loaded.code()).as(loaded.out() + loaded.err()).isZero();
         assertThat(loaded.out()).contains("keys          30,000 distinct").contains("verdict       uniform");
-        CommandLineRun again = CommandLineRun.of(with(experiment, "--load", "30000"));
-        assertThat(again.code()).isEqualTo(2);
-        assertThat(again.err()).contains("is not empty");
         // The queues were bound with other weights than these, so the test must fail.
         CommandLineRun skewed = CommandLineRun.of(
                 "uniformity",
@@ -376,7 +373,7 @@ class ManagementCommandsTest {
                 "--analyze");
         assertThat(skewed.code()).isEqualTo(1);
         assertThat(skewed.out()).contains("not uniform");
-        assertThat(CommandLineRun.of(with(experiment, "--reset")).code()).isZero();
+        assertThat(CommandLineRun.of(with(experiment, "--reset", "--yes")).code()).isZero();
         assertThat(ok("ctl", "-s", "list_queues").out()).isEmpty();
     }
 

@@ -8,7 +8,6 @@ import io.jumpmq.cli.common.ExitCodes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -37,10 +36,8 @@ class UniformityInUseTest {
         return queue;
     }
 
-    private Channel consume(String queue) throws IOException {
-        Channel consumer = broker.anotherChannel();
-        consumer.basicConsume(queue, false, (tag, message) -> {}, tag -> {});
-        return consumer;
+    private void consume(String queue) throws IOException {
+        broker.anotherChannel().basicConsume(queue, false, (tag, message) -> {}, tag -> {});
     }
 
     private String[] command(String first, String second, String options) {
@@ -50,9 +47,9 @@ class UniformityInUseTest {
     }
 
     private String refusedLoad(String first, String second) {
-        CommandLineRun run = CommandLineRun.of(command(first, second, "--load 500 --reset"));
+        CommandLineRun run = CommandLineRun.of(command(first, second, "--load 500 --reset --yes"));
         assertThat(run.code()).as(run.out() + run.err()).isEqualTo(ExitCodes.USAGE);
-        assertThat(run.err()).doesNotContain("--reset", "deleting");
+        assertThat(run.err()).doesNotContain("--reset", "deleted");
         return run.err();
     }
 
@@ -70,29 +67,17 @@ class UniformityInUseTest {
         return keys;
     }
 
-    @Test
-    void aLoadRefusesAQueueWithAConsumerAndLeavesTheRingAsItWas() throws Exception {
-        List<String> before = keysOfA();
-        Channel consumer = consume(b);
-        broker.confirmed("", b, "unacknowledged");
-        broker.awaitReady(b, 0);
-
-        assertThat(refusedLoad(a, b)).contains("have consumers (" + b + ")");
-
-        consumer.close();
-        broker.awaitReady(b, 1);
-        assertThat(broker.drain(b)).containsExactly("unacknowledged");
-        assertThat(keysOfA()).isEqualTo(before);
+    private List<Boolean> existing() throws Exception {
+        return List.of(broker.queueExists(a), broker.queueExists(b), broker.exchangeExists(ring));
     }
 
     @Test
-    void theErrorForABacklogProposesNoResetBecauseOtherQueuesMayHaveConsumers() throws Exception {
-        consume(join(broker.newQueueName(), 100));
-        broker.confirmed("", b, "waiting");
+    void aLoadRefusesAnIdleRingAndLeavesItAsItWas() throws Exception {
+        List<String> before = keysOfA();
 
-        assertThat(refusedLoad(a, b)).contains(b + " is not empty");
+        assertThat(refusedLoad(a, b)).contains("exchange '" + ring + "' exists");
 
-        assertThat(broker.drain(b)).containsExactly("waiting");
+        assertThat(keysOfA()).isEqualTo(before);
     }
 
     @Test
@@ -100,46 +85,22 @@ class UniformityInUseTest {
         List<String> before = keysOfA();
         String added = broker.newQueueName();
 
-        assertThat(refusedLoad(added, broker.newQueueName())).contains("a destination that --queues does not name");
+        refusedLoad(added, broker.newQueueName());
 
         assertThat(broker.queueExists(added)).isFalse();
-        assertThat(broker.drain(a).size() + broker.drain(b).size()).as("probes").isOne();
         assertThat(keysOfA()).isEqualTo(before);
     }
 
     @Test
-    void aLoadRefusesSomeOfARingsQueuesAndLeavesNoProbeInThem() throws Exception {
-        String other = join(broker.newQueueName(), 10);
-
-        assertThat(refusedLoad(a, b)).contains("does not name").doesNotContain("binding");
-
-        assertThat(broker.drain(a)).isEmpty();
-        assertThat(broker.drain(b)).isEmpty();
-        assertThat(broker.drain(other)).hasSize(1);
-    }
-
-    @Test
-    void aLoadFailsIfItCountsFewerMessagesThanItHasPublished() throws Exception {
-        String other = broker.newQueueName();
-        broker.channel().queueDeclare(other, true, false, false, null);
-        // The probes miss so small a share, which grows when the load lowers the other weights.
-        broker.channel().queueUnbind(a, ring, "100");
-        join(a, 10_000);
-        join(other, 1);
-
-        assertThat(refusedLoad(a, b)).contains("published 500 messages, but the queues have");
-    }
-
-    @Test
-    void aLoadAcceptsAnExchangeThatWasDeclaredForTheTest() throws Exception {
+    void aLoadThroughANewExchangeRefusesAnApplicationsQueueAndCreatesNothing() throws Exception {
         broker.channel().exchangeDelete(ring);
-        broker.channel().exchangeDeclare(ring, "x-consistent-hash", true, false, Map.of("hash-property", "message_id"));
+        String added = broker.newQueueName();
 
-        CommandLineRun run = CommandLineRun.of(command(broker.newQueueName(), broker.newQueueName(), "--load 500"));
+        assertThat(refusedLoad(added, b)).contains("queue '" + b + "' exists");
 
-        assertThat(run.out())
-                .as("the exchange keeps its argument, so one queue gets all: %s", run.err())
-                .contains("500 distinct", "not uniform");
+        assertThat(broker.drain(b)).isEmpty();
+        assertThat(broker.queueExists(added)).isFalse();
+        assertThat(broker.exchangeExists(ring)).isFalse();
     }
 
     @Test
@@ -148,43 +109,44 @@ class UniformityInUseTest {
         broker.channel().exchangeDeclare(ring, "fanout", true);
         String other = join(broker.newQueueName(), 1);
 
-        assertThat(CommandLineRun.of(command(a, b, "--load 500")).code()).isEqualTo(ExitCodes.REFUSED);
+        refusedLoad(broker.newQueueName(), broker.newQueueName());
 
         assertThat(broker.drain(other)).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aResetOnATerminalAsksBeforeItDeletesAQueueWithAConsumer(boolean agrees) throws Exception {
-        consume(b);
+    @ValueSource(strings = {"a consumer", "a message"})
+    void aResetDeletesNothingIfTheLastQueueHas(String use) throws Exception {
+        if (use.equals("a consumer")) {
+            consume(b);
+        } else {
+            broker.confirmed("", b, "waiting");
+        }
 
-        CommandLineRun run = CommandLineRun.answering(agrees ? "y\n" : "\n", command(a, b, "--reset"));
+        CommandLineRun run = CommandLineRun.of(command(a, b, "--reset"));
 
-        assertThat(run.err()).contains("have consumers: " + b, "[y/N]");
-        assertThat(run.code()).isEqualTo(agrees ? ExitCodes.OK : ExitCodes.NO);
-        assertThat(List.of(broker.queueExists(a), broker.queueExists(b), broker.exchangeExists(ring)))
-                .containsOnly(!agrees);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aResetOnATerminalAsksBeforeItDeletesTheExchangeOfOtherQueues(boolean agrees) throws Exception {
-        join(broker.newQueueName(), 100);
-
-        CommandLineRun run = CommandLineRun.answering(agrees ? "y\n" : "\n", command(a, b, "--reset"));
-
-        assertThat(run.code()).as(run.err()).isEqualTo(agrees ? ExitCodes.OK : ExitCodes.NO);
-        assertThat(broker.exchangeExists(ring)).isEqualTo(!agrees);
+        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.err()).contains("messages or consumers: " + b + ";");
+        assertThat(existing()).containsOnly(true);
     }
 
     @Test
-    void aResetWithoutATerminalAsksNothing() throws Exception {
+    void aResetDeletesUnusedQueuesButKeepsTheExchangeOfOtherQueues() throws Exception {
+        join(broker.newQueueName(), 100);
+
+        assertThat(CommandLineRun.of(command(a, b, "--reset")).code()).isEqualTo(ExitCodes.USAGE);
+
+        assertThat(existing()).containsExactly(false, false, true);
+    }
+
+    @Test
+    void aResetWithYesDeletesARingInUse() throws Exception {
+        broker.confirmed("", a, "waiting");
         consume(b);
         join(broker.newQueueName(), 100);
 
-        assertThat(CommandLineRun.of(command(a, b, "--reset")).code()).isZero();
+        assertThat(CommandLineRun.of(command(a, b, "--reset --yes")).code()).isZero();
 
-        assertThat(broker.queueExists(b)).isFalse();
-        assertThat(broker.exchangeExists(ring)).isFalse();
+        assertThat(existing()).containsOnly(false);
     }
 }

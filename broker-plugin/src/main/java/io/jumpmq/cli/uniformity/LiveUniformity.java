@@ -54,8 +54,8 @@ final class LiveUniformity {
             paramLabel = "N",
             description =
                     "Publish N messages with distinct random keys."
-                            + " Use a test exchange: the command first declares the exchange and the queues, and sets the weights from --queues."
-                            + " It refuses queues that have consumers or messages, and an exchange with destinations that --queues does not list.")
+                            + " The command first creates the exchange and the queues, with the weights from --queues."
+                            + " It refuses an exchange or a queue that exists, unless an earlier --load has created it.")
     private @Nullable Long load;
 
     @Option(
@@ -66,9 +66,12 @@ final class LiveUniformity {
     @Option(
             names = "--reset",
             description =
-                    "At the end, delete the exchange, and the queues with all their messages."
-                            + " On a terminal, asks first if a queue has consumers, or the exchange has destinations that --queues does not list.")
+                    "At the end, delete the exchange and the queues."
+                            + " Without --load or --yes, the command refuses queues that have messages or consumers, and keeps an exchange that has other destinations.")
     private boolean reset;
+
+    @Option(names = "--yes", description = "Let --reset delete the exchange and the queues even if they are in use.")
+    private boolean yes;
 
     @Option(names = "--seed", paramLabel = "N", description = "The seed of the random keys. Default: 1.")
     private long seed = 1;
@@ -112,21 +115,21 @@ final class LiveUniformity {
         }
         Map<String, Integer> weights = weights();
         AmqpEndpoint broker = new AmqpEndpoint(uri());
-        Uniformity result = null;
-        boolean isDeclined;
         try (Connection connection = broker.connect("jumpmq uniformity")) {
             TestRing ring = new TestRing(console, connection, RingArguments.given(exchange), weights);
+            int code = ExitCodes.OK;
             if (load != null) {
-                result = test(Uniformity.Unit.KEYS, ring.load(load, seed), weights, alpha);
+                code = report.applyAsInt(test(Uniformity.Unit.KEYS, ring.load(load, seed), weights, alpha));
             } else if (analyze) {
-                result = test(Uniformity.Unit.MESSAGES, ring.counts(), weights, alpha);
+                code = report.applyAsInt(test(Uniformity.Unit.MESSAGES, ring.counts(), weights, alpha));
             }
-            isDeclined = reset && !ring.delete();
+            if (reset) {
+                ring.delete(yes || load != null);
+            }
+            return code;
         } catch (IOException | TimeoutException | ShutdownSignalException e) {
             throw broker.explain(e);
         }
-        int code = result == null ? ExitCodes.OK : report.applyAsInt(result);
-        return isDeclined ? ExitCodes.NO : code;
     }
 
     private static Uniformity test(Uniformity.Unit unit, long[] counts, Map<String, Integer> weights, double alpha) {

@@ -1,14 +1,11 @@
 package io.jumpmq.cli.uniformity;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.stream.Collectors.joining;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
-import com.rabbitmq.client.ReturnListener;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.UsageException;
@@ -22,22 +19,22 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 
 /**
- * The exchange and the queues that {@code --exchange} and {@code --queues} name, on any AMQP 0-9-1 broker. A user may
- * name a ring in use by mistake, so each change first looks for signs of that.
+ * The exchange and the queues that {@code --exchange} and {@code --queues} name, on any AMQP 0-9-1 broker.
  *
- * <p>No error proposes {@code --reset}, because AMQP shows neither a ring's other queues nor unacknowledged messages.
+ * <p>A user may name a live ring by mistake, so a load uses only objects that a load has created. It recognises them by
+ * an argument that has no effect. Brokers refuse a declaration that differs from an existing object in that argument.
+ * RabbitMQ compares only the arguments that it knows, so the marks cannot have a name of their own.
  */
 final class TestRing {
     private static final int CONFIRM_EVERY = 10_000;
     private static final long CONFIRM_MILLIS = 60_000;
 
-    /** So many probes miss a destination that has 5 % of the keys on one ring in 28,000. */
-    private static final int PROBES = 200;
+    /** A limit that no queue reaches. The number is "JumpMQ" in ASCII. */
+    private static final Map<String, Object> QUEUE_MARK = Map.of("x-max-length-bytes", 0x4A756D704D51L);
 
-    private static final byte[] PROBE = "a test message of jumpmq uniformity".getBytes(US_ASCII);
     private static final String REMEDY = "; give --exchange and --queues names that are not in use";
 
     private final Console console;
@@ -56,28 +53,28 @@ final class TestRing {
     }
 
     /**
-     * Declares and binds the queues, publishes distinct keys, and returns each queue's number of messages.
+     * Creates the ring, publishes distinct keys, and returns how many of them each queue has received. The queues of an
+     * earlier load keep their messages.
      *
-     * @throws UsageException if the ring is in use
+     * @throws UsageException if the exchange or a queue exists for another purpose. Nothing has changed then
      */
     long[] load(long count, long seed) throws IOException, TimeoutException {
-        channel.confirmSelect();
-        requireUnused();
-        channel.exchangeDeclare(exchange, "x-consistent-hash", true);
-        for (String queue : weights.keySet()) {
-            declare(queue);
-        }
-        bind();
-        int published = publish(count, seed);
-        long[] counts = counts();
+        requireOwnObjects();
+        create();
+        long[] before = counts();
+        // A further load needs other keys, because repeated keys would distort a later analysis of all messages.
+        int published = publish(count, seed + Arrays.stream(before).sum());
+        long[] after = counts();
+        long[] counts = new long[after.length];
+        Arrays.setAll(counts, queue -> after[queue] - before[queue]);
         long counted = Arrays.stream(counts).sum();
         if (counted != published) {
             String cause = counted < published
-                    ? "a consumer, another destination, a length limit or a TTL has taken the others"
+                    ? "a consumer, a length limit or a TTL has taken the others"
                     : "another client publishes to them";
             throw new UsageException(String.format(
                     Locale.ROOT,
-                    "published %,d messages, but the queues have %,d: %s%s",
+                    "published %,d messages, but the queues have gained %,d: %s%s",
                     published,
                     counted,
                     cause,
@@ -96,85 +93,60 @@ final class TestRing {
         return counts;
     }
 
-    /** Deletes the queues and the exchange. On a terminal it asks if they are in use, and returns false for a no. */
-    boolean delete() throws IOException, TimeoutException {
-        List<String> consumed = console.interactive() ? withConsumers(existingQueues()) : List.of();
-        if (!consumed.isEmpty()
-                && !console.confirms("These queues have consumers: " + String.join(", ", consumed)
-                        + ". Delete exchange '" + exchange + "', and the queues with all their messages?")) {
-            return false;
-        }
-        console.complain("deleting exchange '" + exchange + "' and these queues with their messages: "
-                + String.join(", ", weights.keySet()));
-        for (String queue : weights.keySet()) {
-            channel.queueDelete(queue);
-        }
-        if (console.interactive()) {
-            if (succeeds(spare -> spare.exchangeDelete(exchange, true), AMQP.PRECONDITION_FAILED)) {
-                return true;
-            } else if (!console.confirms(
-                    "Exchange '" + exchange + "' has destinations that --queues does not name. Delete it anyway?")) {
-                return false;
-            }
-        }
-        channel.exchangeDelete(exchange);
-        return true;
-    }
-
-    /** Creates nothing and changes no weight. It redeclares what exists, so that the broker checks the properties. */
-    private void requireUnused() throws IOException, TimeoutException {
+    /**
+     * Deletes the queues and the exchange.
+     *
+     * @param evenInUse whether to delete queues with messages or consumers, and an exchange with other destinations
+     * @throws UsageException if one of them is in use, and may not be deleted
+     */
+    void delete(boolean evenInUse) throws IOException, TimeoutException {
         Map<String, AMQP.Queue.DeclareOk> existing = existingQueues();
-        List<String> consumed = withConsumers(existing);
-        if (!consumed.isEmpty()) {
-            throw new UsageException("--load would replace the weights of queues that have consumers ("
-                    + String.join(", ", consumed) + "), and send them test messages" + REMEDY);
+        List<String> used = namesOf(existing, queue -> queue.getMessageCount() > 0 || queue.getConsumerCount() > 0);
+        if (!evenInUse && !used.isEmpty()) {
+            throw new UsageException("--reset has deleted nothing, because these queues have messages or consumers: "
+                    + String.join(", ", used) + "; add --yes to delete them with all their messages");
         }
         for (String queue : existing.keySet()) {
-            if (declare(queue).getMessageCount() > 0) {
-                throw notEmpty(queue);
-            }
+            channel.queueDelete(queue, /* ifUnused= */ !evenInUse, /* ifEmpty= */ !evenInUse);
+            console.complain("deleted queue '" + queue + "'");
         }
-        if (succeeds(spare -> spare.exchangeDeclarePassive(exchange), AMQP.NOT_FOUND)) {
-            channel.exchangeDeclare(exchange, "x-consistent-hash", true);
-            requireNoOtherDestination(existing.keySet());
+        if (exchangeExists()) {
+            deleteExchange(evenInUse);
         }
     }
 
-    /**
-     * AMQP cannot list bindings, so this publishes probes and takes each back from the queues. It sends one at a time,
-     * so that at most one reaches another destination.
-     */
-    private void requireNoOtherDestination(Set<String> queues) throws IOException, TimeoutException {
-        AtomicBoolean isUnbound = new AtomicBoolean();
-        ReturnListener listener = channel.addReturnListener(returned -> isUnbound.set(true));
-        for (int i = 0; i < PROBES && !isUnbound.get(); i++) {
-            channel.basicPublish(exchange, "jumpmq-uniformity-" + i, true, MessageProperties.MINIMAL_BASIC, PROBE);
-            awaitConfirms();
-            if (!isUnbound.get() && !takeProbe(queues)) {
-                throw new UsageException("exchange '" + exchange + "' has a destination that --queues does not name,"
-                        + " or a client fetches its messages. One test message has gone there, and no weight has changed"
-                        + REMEDY);
-            }
+    private void deleteExchange(boolean evenInUse) throws IOException, TimeoutException {
+        if (!succeeds(spare -> spare.exchangeDelete(exchange, /* ifUnused= */ !evenInUse), AMQP.PRECONDITION_FAILED)) {
+            throw new UsageException("--reset has kept exchange '" + exchange
+                    + "', because it has destinations that --queues does not name; add --yes to delete it anyway");
         }
-        channel.removeReturnListener(listener);
+        console.complain("deleted exchange '" + exchange + "'");
     }
 
-    private boolean takeProbe(Set<String> queues) throws IOException {
-        for (String queue : queues) {
-            GetResponse message = channel.basicGet(queue, false);
-            if (message != null) {
-                if (!Arrays.equals(message.getBody(), PROBE)) {
-                    throw notEmpty(queue); // The message returns to its queue when the connection closes.
-                }
-                channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
-                return true;
-            }
+    /** Changes nothing, because it declares only what exists. */
+    private void requireOwnObjects() throws IOException, TimeoutException {
+        if (exchangeExists()) {
+            requireOwn("exchange '" + exchange + "'", this::declareExchange);
         }
-        return false;
+        Map<String, AMQP.Queue.DeclareOk> existing = existingQueues();
+        for (String queue : existing.keySet()) {
+            requireOwn("queue '" + queue + "'", spare -> declareQueue(spare, queue));
+        }
+        List<String> consumed = namesOf(existing, queue -> queue.getConsumerCount() > 0);
+        if (!consumed.isEmpty()) {
+            throw new UsageException("these queues have consumers, which would take the test messages: "
+                    + String.join(", ", consumed) + REMEDY);
+        }
     }
 
-    private static UsageException notEmpty(String queue) {
-        return new UsageException(queue + " is not empty, which would distort the counts" + REMEDY);
+    private void requireOwn(String object, Request declaration) throws IOException, TimeoutException {
+        if (!succeeds(declaration, AMQP.PRECONDITION_FAILED)) {
+            throw new UsageException(object + " exists, and --load has not created it" + REMEDY);
+        }
+    }
+
+    private boolean exchangeExists() throws IOException, TimeoutException {
+        return succeeds(spare -> spare.exchangeDeclarePassive(exchange), AMQP.NOT_FOUND);
     }
 
     private Map<String, AMQP.Queue.DeclareOk> existingQueues() throws IOException, TimeoutException {
@@ -185,9 +157,10 @@ final class TestRing {
         return existing;
     }
 
-    private static List<String> withConsumers(Map<String, AMQP.Queue.DeclareOk> queues) {
+    private static List<String> namesOf(
+            Map<String, AMQP.Queue.DeclareOk> queues, Predicate<AMQP.Queue.DeclareOk> condition) {
         return queues.entrySet().stream()
-                .filter(queue -> queue.getValue().getConsumerCount() > 0)
+                .filter(queue -> condition.test(queue.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -213,30 +186,28 @@ final class TestRing {
         return true;
     }
 
-    private AMQP.Queue.DeclareOk declare(String queue) throws IOException {
-        return channel.queueDeclare(queue, true, false, false, null);
+    /** Replaces the exchange of an earlier load, so that the ring has only these queues, with these weights. */
+    private void create() throws IOException {
+        channel.exchangeDelete(exchange);
+        declareExchange(channel);
+        for (Map.Entry<String, Integer> queue : weights.entrySet()) {
+            declareQueue(channel, queue.getKey());
+            channel.queueBind(queue.getKey(), exchange, queue.getValue().toString());
+        }
     }
 
-    private void bind() throws IOException {
-        console.complain("binding queues to exchange '" + exchange + "', replacing their existing weights: "
-                + weights.entrySet().stream()
-                        .map(queue -> queue.getKey() + "=" + queue.getValue())
-                        .collect(joining(", ")));
-        Object product = connection.getServerProperties().get("product");
-        for (Map.Entry<String, Integer> queue : weights.entrySet()) {
-            String weight = queue.getValue().toString();
-            channel.queueBind(queue.getKey(), exchange, weight);
-            if (!"JumpMQ".equals(String.valueOf(product))) {
-                // If the queue was bound already, RabbitMQ has ignored the new weight. There, an unbind with any weight
-                // takes the queue off the ring, so unbind it and bind it again.
-                channel.queueUnbind(queue.getKey(), exchange, weight);
-                channel.queueBind(queue.getKey(), exchange, weight);
-            }
-        }
+    /** The exchange's mark is that it is its own alternate exchange. */
+    private void declareExchange(Channel on) throws IOException {
+        on.exchangeDeclare(exchange, "x-consistent-hash", true, false, Map.of("alternate-exchange", exchange));
+    }
+
+    private static void declareQueue(Channel on, String queue) throws IOException {
+        on.queueDeclare(queue, true, false, false, QUEUE_MARK);
     }
 
     /** Publishes distinct keys, so that no key counts twice, and returns their number. */
     private int publish(long count, long seed) throws IOException, TimeoutException {
+        channel.confirmSelect();
         Random random = new Random(seed);
         Set<Long> seen = new HashSet<>();
         try {

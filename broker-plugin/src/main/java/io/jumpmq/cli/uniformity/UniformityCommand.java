@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "It reads the keys from the --keys file."
                     + " With --load or --analyze, it counts the messages in the queues of a running broker instead.",
             "Exits with 1 if the distribution is not uniform, or a destination exceeds --max-load."
-                    + " Exits with 2 if the input is invalid, there are too few keys, or --load finds the ring in use."
+                    + " Exits with 2 if the input is invalid, there are too few keys, or --load or --reset finds the ring in use."
                     + " Exits with 3 if the broker or a queue's node is unreachable, or the broker refuses a request."
         },
         mixinStandardHelpOptions = true)

@@ -22,22 +22,10 @@ class LiveUniformityTest {
     }
 
     @Test
-    void theCommandNamesTheQueuesThatItBindsAndDeletes() {
+    void theCommandNamesWhatItDeletes() {
         assertThat(run("--queues a=1,b=2 --load 300 --reset").err().lines())
                 .containsExactly(
-                        "jumpmq: binding queues to exchange 'x', replacing their existing weights: a=1, b=2",
-                        "jumpmq: deleting exchange 'x' and these queues with their messages: a, b");
-    }
-
-    @Test
-    void aRunRefusedForANonEmptyQueueCreatesAndBindsNoQueue() {
-        run("--queues a=1,b=1 --load 300");
-
-        assertThat(run("--queues c=100,a=1 --load 300").err())
-                .contains("a is not empty")
-                .doesNotContain("binding");
-
-        assertThat(run("--queues c=1,a=1 --analyze").err()).contains("no queue 'c'");
+                        "jumpmq: deleted queue 'a'", "jumpmq: deleted queue 'b'", "jumpmq: deleted exchange 'x'");
     }
 
     @Test
@@ -55,17 +43,5 @@ class LiveUniformityTest {
                 .contains("messages      300", "repeated keys can cause this")
                 .doesNotContain("distinct");
         assertThat(run("--queues a=1,b=999 --analyze").err()).contains("too few messages: 300;");
-    }
-
-    @Test
-    void aResetRemovesTheMessagesOfAnEarlierRunWithoutAQuestion() {
-        String load = "--queues a=1,b=1 --load 300";
-        run(load);
-        assertThat(run(load).code()).isEqualTo(ExitCodes.USAGE);
-
-        String reset = "uniformity --uri " + uri + " --exchange x --queues a=1,b=1,missing=1 --reset";
-        assertThat(CommandLineRun.answering("n\n", reset.split(" ")).code()).isZero();
-
-        assertThat(run(load).code()).isZero();
     }
 }
