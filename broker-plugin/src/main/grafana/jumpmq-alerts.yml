@@ -207,6 +207,7 @@ groups:
         annotations:
           summary: "Exchange {{ $labels.exchange }} in {{ $labels.vhost }} gets messages and nothing is bound to it"
           description: "They are dropped, or returned where they are mandatory. Bind a queue, or give it an alternate exchange."
+          problems: unroutable
       - alert: JumpMqRingQueueIsAbandoned
         expr: |
           max by (job, vhost, exchange, queue) (jumpmq_ring_unserved_messages) > 0
@@ -493,11 +494,12 @@ groups:
         # Of the unroutable messages, those that a ring has sent to an exchange are lost by mistake.
         expr: sum by (job, vhost, exchange) (increase(jumpmq_ring_dropped_messages_total[5m])) > 0
         labels:
-          severity: warning
+          severity: critical
           reason: unroutable
         annotations:
           summary: "About {{ $value | humanize }} messages of the ring {{ $labels.exchange }} in {{ $labels.vhost }} were dropped in 5 minutes"
           description: "One of its destinations is an exchange that leads them to no queue. 'jumpmq ring show {{ $labels.exchange }} --vhost {{ $labels.vhost }}' names it: bind a queue to it, or unbind it from the ring."
+          problems: unroutable
       - alert: JumpMqStoreFailed
         expr: jumpmq_store_failed == 1
         labels:

@@ -550,7 +550,8 @@ tests:
       - alertname: JumpMqMessagesDropped
         eval_time: 7m
         exp_alerts:
-          - exp_labels: {severity: warning, reason: unroutable, job: mq, vhost: shop, exchange: events}
+          - exp_labels: {severity: critical, reason: unroutable, job: mq, vhost: shop, exchange: events}
             exp_annotations:
               summary: "About 300 messages of the ring events in shop were dropped in 5 minutes"
+              problems: unroutable
               description: "One of its destinations is an exchange that leads them to no queue. 'jumpmq ring show events --vhost shop' names it: bind a queue to it, or unbind it from the ring."

@@ -7,6 +7,7 @@ import static io.jumpmq.management.api.status.ProblemKind.SHOVEL_STOPPED;
 import static io.jumpmq.management.api.status.ProblemKind.STOPPED;
 import static io.jumpmq.management.api.status.ProblemKind.STRANDED;
 import static io.jumpmq.management.api.status.ProblemKind.UNBOUND;
+import static io.jumpmq.management.api.status.ProblemKind.UNROUTABLE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,6 +66,22 @@ class QueueDrillsIT extends DrillScenario {
 
         awaitRow(node, UNBOUND).advises("move its messages").paste();
 
+        finish(node);
+    }
+
+    @Drill(UNROUTABLE)
+    @Tag("sweep")
+    void unroutable() throws Exception {
+        Channel channel = startRing(Map.of());
+        jobs.work(node, LEFT);
+        jobs.awaitDone(0);
+        paste("jumpmq ring set ring served=0 left=0 --yes --uri=" + node.uri());
+        channel.basicPublish(RING, "dropped", null, new byte[1]);
+
+        awaitRow(node, UNROUTABLE).advises("revert the change").paste();
+        paste("jumpmq ring revert ring --yes --uri=" + node.uri());
+
+        jobs.publish(node, RING, i -> "key-" + i, 100);
         finish(node);
     }
 

@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
+import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.testing.Timeouts;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Messages that a ring routes to an exchange without queues, in a cluster with routers. */
+/** Messages that reach no queue behind a ring, in a cluster with routers. */
 @Tag("slow")
 class RingDeadEndsOnRoutersTest extends RouterScenario {
     private Channel declare(String ring) throws Exception {
@@ -45,6 +47,36 @@ class RingDeadEndsOnRoutersTest extends RouterScenario {
         direct.queueBind("summed-queue", "summed-worker", "");
         await().untilAsserted(
                         () -> assertThat(run("ring", "check", "summed").out()).contains("is sound"));
+    }
+
+    @Test
+    void theChecksFailWhileAnotherNodeOrARouterDropsTheMessagesOfAnEmptyRing() throws Exception {
+        Channel direct = channel(node);
+        Map<String, List<JumpMq>> droppers = Map.of(
+                "empty-on-node", List.of(nodes.get(2)),
+                "empty-on-router", List.of(router),
+                "empty-on-both", List.of(nodes.get(1), router));
+        for (Map.Entry<String, List<JumpMq>> entry : droppers.entrySet()) {
+            String ring = entry.getKey();
+            for (JumpMq at : entry.getValue()) {
+                Channel channel = channel(at);
+                channel.exchangeDeclare(ring, "x-consistent-hash", true);
+                channel.basicPublish(ring, "key", null, new byte[1]);
+                channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+            }
+
+            assertThat(get(node, "problems").path("problems").findValuesAsText("name"))
+                    .containsOnlyOnce(ring);
+            CommandLineRun check = run("ring", "check", ring);
+            assertThat(check.out()).containsOnlyOnce("it has no destinations");
+            assertThat(check.code()).isOne();
+
+            direct.queueDeclare(ring, true, false, false, null);
+            direct.queueBind(ring, ring, "1");
+            await().until(() -> run("ring", "check", ring).code() == 0);
+            assertThat(get(node, "problems").path("problems").findValuesAsText("name"))
+                    .doesNotContain(ring);
+        }
     }
 
     @Test

@@ -373,7 +373,8 @@ class ManagementCommandsTest {
                 "--analyze");
         assertThat(skewed.code()).isEqualTo(1);
         assertThat(skewed.out()).contains("not uniform");
-        assertThat(CommandLineRun.of(with(experiment, "--reset", "--yes")).code()).isZero();
+        assertThat(CommandLineRun.of(with(experiment, "--reset", "--yes")).code())
+                .isZero();
         assertThat(ok("ctl", "-s", "list_queues").out()).isEmpty();
     }
 

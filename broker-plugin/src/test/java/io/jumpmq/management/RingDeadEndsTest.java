@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Messages that the ring "events" routes to the exchange "worker", and that reach no queue from there. */
+/** Messages that reach no queue, because the ring "events" is empty, or routes them to the exchange "worker". */
 @Tag("slow")
 class RingDeadEndsTest {
     private static final String RING = "x-consistent-hash";
@@ -64,8 +64,12 @@ class RingDeadEndsTest {
     }
 
     private String run(String line) {
+        return run(line, 0);
+    }
+
+    private String run(String line, int code) {
         CommandLineRun run = CommandLineRun.of((line + " --uri " + api.base()).split(" ", -1));
-        assertThat(run.code()).as("%s: %s%s", line, run.out(), run.err()).isZero();
+        assertThat(run.code()).as("%s: %s%s", line, run.out(), run.err()).isEqualTo(code);
         return run.out();
     }
 
@@ -76,10 +80,21 @@ class RingDeadEndsTest {
                 .isEqualTo(dropped);
     }
 
+    private void assertDrops(boolean drops) {
+        run("ring check events", drops ? 1 : 0);
+        assertThat(run("problems", drops ? 1 : 0).contains("The ring drops messages"))
+                .isEqualTo(drops);
+    }
+
     private void assertWarns(boolean warns) {
+        assertWarns(warns, warns);
+    }
+
+    private void assertWarns(boolean warns, boolean drops) {
+        assertDrops(drops);
         assertThat(ring().path("warnings").findValuesAsText("kind"))
                 .isEqualTo(warns ? List.of("unroutable") : List.of());
-        assertThat(run("ring check events").contains("sound")).isEqualTo(!warns);
+        assertThat(run("ring check events", drops ? 1 : 0).contains("sound")).isEqualTo(!warns);
         assertThat(run("ring list"))
                 .containsPattern("\nevents .*  " + (warns ? "critical: unroutable" : "none") + "\n");
     }
@@ -101,10 +116,10 @@ class RingDeadEndsTest {
                 .contains(warning, "40 routed, " + lost + " unroutable")
                 .containsPattern("exchange worker .* UNROUTABLE\n")
                 .containsOnlyOnce("UNROUTABLE");
-        assertThat(run("ring check events"))
+        assertThat(run("ring check events", 1))
                 .contains(warning, "but messages reach no queue behind exchange worker")
                 .doesNotContain("sound");
-        JsonNode check = Api.json(run("ring check events --format json"));
+        JsonNode check = Api.json(run("ring check events --format json", 1));
         assertThat(check.path("sound").asBoolean(true)).isFalse();
         assertThat(check.path("unroutable").asInt()).isEqualTo(lost);
         JsonNode shown = Api.json(run("ring show events --format json")).path("destinations");
@@ -161,7 +176,7 @@ class RingDeadEndsTest {
         publish("amq.topic", "key", 2);
 
         assertCounts(2, 2);
-        assertThat(run("ring check worker")).contains("exchange 'amq.direct' has led 2 messages");
+        assertThat(run("ring check worker", 1)).contains("exchange 'amq.direct' has led 2 messages");
         channel.queueBind("q", "amq.fanout", "");
         assertWarns(false);
         assertThat(ring().path("indirect_queues")).map(JsonNode::asText).containsExactly("q");
@@ -293,7 +308,98 @@ class RingDeadEndsTest {
 
         await().until(() -> returned.get() == 1);
         assertCounts(1, 0);
-        assertWarns(true);
+        assertWarns(true, false);
+    }
+
+    @Test
+    void aRepairedExchangeThatLosesItsQueueAgainFailsTheChecksOnlyAfterANewDrop() throws Exception {
+        join("fanout", Map.of());
+        publish("events", "key", 1);
+        channel.queueBind("q", "worker", "");
+        assertDrops(false);
+
+        channel.queueUnbind("q", "worker", "");
+
+        assertDrops(false);
+        publish("events", "key", 1);
+        assertDrops(true);
+    }
+
+    @Test
+    void anEmptyRingFailsTheChecksFromItsFirstDropUntilItHasAQueue() throws Exception {
+        assertDrops(false);
+        channel.basicPublish("events", "returned", true, null, new byte[1]);
+        publish("", "q", 1);
+        assertDrops(false);
+
+        publish("events", "key", 1);
+
+        assertDrops(true);
+        assertThat(run("ring check events", 1)).contains("but it drops messages", "it has no destinations");
+        assertThat(run("ring list")).containsPattern("\nevents .*  critical: unroutable\n");
+        channel.queueBind("q", "events", "1");
+        channel.queuePurge("q");
+        assertDrops(false);
+        channel.queueUnbind("q", "events", "1");
+        assertDrops(false);
+    }
+
+    @Test
+    void anEmptyRingDropsNothingWhileItsAlternateExchangeHasAQueue() throws Exception {
+        channel.exchangeDelete("events");
+        channel.exchangeDeclare("events", RING, false, false, Map.of("alternate-exchange", "amq.fanout"));
+        publish("events", "key", 1);
+        assertDrops(true);
+
+        channel.queueBind("q", "amq.fanout", "");
+        publish("events", "key", 1);
+
+        assertDrops(false);
+    }
+
+    @Test
+    void anEmptyRingDropsAMessageThatAnotherSubscriberGets() throws Exception {
+        subscribeBesideTheRing();
+
+        publish("amq.fanout", "key", 1);
+
+        assertDrops(true);
+    }
+
+    @Test
+    void anEmptyRingDropsADelayedMessage() throws Exception {
+        channel.exchangeDeclare("later", "x-delayed-message", true, false, Map.of("x-delayed-type", "fanout"));
+        channel.exchangeBind("events", "later", "");
+
+        channel.basicPublish(
+                "later",
+                "key",
+                new AMQP.BasicProperties.Builder().headers(Map.of("x-delay", 1)).build(),
+                new byte[1]);
+
+        await().untilAsserted(() -> assertDrops(true));
+    }
+
+    @Test
+    void thePreviewsOfAChangeAndOfARevertSayThatTheRingWillBeEmpty() throws Exception {
+        channel.queueBind("q", "events", "2");
+        String warning = "the ring will be empty";
+
+        assertThat(run("ring preview events q=1")).doesNotContain(warning);
+        assertThat(List.of(
+                        run("ring preview events q=0"),
+                        run("ring revert events --dry-run"),
+                        api.post("rings/%2F/events/preview", "{\"weights\": {\"q\": 0}}")
+                                .expect(200)
+                                .json()
+                                .path("warnings")
+                                .toString(),
+                        api.get("rings/%2F/events/history/1/revert")
+                                .expect(200)
+                                .json()
+                                .path("warnings")
+                                .toString()))
+                .allSatisfy(preview -> assertThat(preview).contains(warning));
     }
 
     @Test

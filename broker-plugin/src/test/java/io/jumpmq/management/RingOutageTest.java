@@ -67,8 +67,9 @@ class RingOutageTest {
             publish(2, "orders", "vip");
             publish(2, "orders", "vip");
         }
-        publish(1, "empty", "key");
-        publish(2, "empty", "key");
+        for (int node : List.of(1, 2)) { // The ring returns these, so it has no problem.
+            CHANNELS.get(node).basicPublish("empty", "key", true, null, new byte[1]);
+        }
         for (Channel channel : CHANNELS) {
             channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }

@@ -5,9 +5,11 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the rings that have routed one message to an exchange from which it reaches no queue, whatever other queues it reaches.
+ * Finds the rings behind which one message reaches no queue, whatever other queues it reaches. Such a ring is empty, or has
+ * routed the message to an exchange.
  *
  * <p>From the first such ring on, it notes one destination of each exchange that the message passes. In a healthy topology
  * these usually lead from the ring to a queue. Only if they do not must the ring's branch be routed again by itself, since
@@ -30,10 +32,16 @@ final class RingBranches {
         }
     }
 
-    /** Notes that a ring has routed the message to an exchange. */
-    void begin(ExchangeRecord ring, ExchangeRecord destination) {
+    /**
+     * Notes that a ring has routed the message to no queue of its own.
+     *
+     * @param destination the exchange that the ring has chosen, or the alternate exchange of an empty ring, if it has one
+     */
+    void begin(ExchangeRecord ring, @Nullable ExchangeRecord destination) {
         rings.add(ring);
-        next.put(ring, destination);
+        if (destination != null) {
+            next.put(ring, destination);
+        }
     }
 
     /** Notes one of the destinations to which an exchange has passed the message. */
@@ -60,7 +68,8 @@ final class RingBranches {
      */
     void judge(Predicate<ExchangeRecord> reachesNoQueue) {
         for (ExchangeRecord ring : rings) {
-            if (!leadsToQueue(ring) && next.get(ring) instanceof ExchangeRecord first && reachesNoQueue.test(first)) {
+            if (!leadsToQueue(ring)
+                    && (!(next.get(ring) instanceof ExchangeRecord first) || reachesNoQueue.test(first))) {
                 deadEnds.add(ring);
             }
         }

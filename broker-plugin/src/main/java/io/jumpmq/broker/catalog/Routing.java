@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.DeadEnd;
 import io.jumpmq.broker.exchange.KeylessRouter;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.message.Delay;
@@ -44,6 +45,7 @@ public final class Routing {
     private final RouteBuffer<QueueRecord> queues = new RouteBuffer<>();
     private final boolean counts;
     private final boolean countsDeadEnds;
+    private final boolean drops;
     private boolean mayRepeat;
     private long headerSteps;
     private @Nullable String failure;
@@ -53,7 +55,7 @@ public final class Routing {
     private final List<@Nullable Destination> chosen = new ArrayList<>(0);
     private @Nullable Retirements retirements;
 
-    /** Null until a ring routes a message to an exchange. */
+    /** Null until a message meets an empty ring, or a ring routes one to an exchange. */
     private @Nullable RingBranches branches;
 
     /** The steps of routing the branches of the last message again. They never fail the message. */
@@ -61,12 +63,18 @@ public final class Routing {
 
     /** Creates buffers for the first routing of messages, which rings count in their statistics. */
     public Routing() {
-        this(true, true);
+        this(true, true, false);
     }
 
-    private Routing(boolean counts, boolean countsDeadEnds) {
+    private Routing(boolean counts, boolean countsDeadEnds, boolean drops) {
         this.counts = counts;
         this.countsDeadEnds = countsDeadEnds;
+        this.drops = drops;
+    }
+
+    /** Creates buffers for the first routing of messages that the caller drops if they have no queue. */
+    public static Routing dropping() {
+        return new Routing(true, true, true);
     }
 
     /**
@@ -74,7 +82,7 @@ public final class Routing {
      * #countDeadEnds} once it is certain of a message's route.
      */
     public static Routing provisional() {
-        return new Routing(true, false);
+        return new Routing(true, false, false);
     }
 
     /**
@@ -82,7 +90,7 @@ public final class Routing {
      * again.
      */
     public static Routing uncounted() {
-        return new Routing(false, false);
+        return new Routing(false, false, false);
     }
 
     /** The queues of the last message. */
@@ -110,7 +118,7 @@ public final class Routing {
         return false;
     }
 
-    /** Whether a ring has routed the last message to an exchange from which it reaches no queue. It may have other queues. */
+    /** Whether the last message has passed a ring behind which it reaches no queue. It may have other queues. */
     public boolean hasDeadEnd() {
         return branches != null && !branches.deadEnds().isEmpty();
     }
@@ -119,19 +127,22 @@ public final class Routing {
      * Counts the last message at each ring that has led it to a {@linkplain #hasDeadEnd dead end}. If it has other queues, these
      * rings also count it as dropped, because its sender will not learn that they have lost it.
      *
-     * @return these rings
+     * @return these dead ends
      */
-    public List<ConsistentHashRouter> countDeadEnds(Message message) {
-        List<ConsistentHashRouter> rings = new ArrayList<>(0);
+    public List<DeadEnd> countDeadEnds(Message message) {
+        List<DeadEnd> counted = new ArrayList<>(0);
         for (ExchangeRecord exchange : branches == null ? List.<ExchangeRecord>of() : branches.deadEnds()) {
-            if (exchange.router() instanceof ConsistentHashRouter ring && ring.countDeadEnd(message)) {
-                rings.add(ring);
-                if (queues.size() > 0) {
-                    ring.dropped().increment();
-                }
+            DeadEnd deadEnd = ((ConsistentHashRouter) exchange.router()).countDeadEnd(message);
+            if (deadEnd != null) {
+                counted.add(deadEnd);
             }
         }
-        return rings;
+        if (queues.size() > 0) {
+            counted.forEach(DeadEnd::countDroppedPublish);
+        } else if (drops) {
+            counted.forEach(DeadEnd::noteDrop);
+        }
+        return counted;
     }
 
     /** Whether the last message passed an ordered ring. */
@@ -268,9 +279,10 @@ public final class Routing {
         if (alternate != null) {
             found.add(alternate);
         }
-        if (hasFound && found.lastOffered() instanceof ExchangeRecord first && exchange.hasRing()) {
+        if (exchange.hasRing() && !(hasFound && found.lastOffered() instanceof QueueRecord)) {
             branches = branches == null ? new RingBranches() : branches;
-            branches.begin(exchange, first);
+            branches.begin(
+                    exchange, hasFound && found.lastOffered() instanceof ExchangeRecord first ? first : alternate);
         } else if (hasFound || alternate != null) {
             notePassed(exchange);
         }

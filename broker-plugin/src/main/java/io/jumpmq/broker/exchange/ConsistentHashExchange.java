@@ -145,6 +145,9 @@ public final class ConsistentHashExchange implements ExchangeType {
          */
         private volatile List<Detour> detours = List.of();
 
+        /** Replaced whenever a destination leaves, so that it knows nothing of an earlier time without destinations. */
+        private volatile DeadEnd whileEmpty = new DeadEnd();
+
         private final HashAlgorithm algorithm;
         private final KeySource source;
 
@@ -179,23 +182,28 @@ public final class ConsistentHashExchange implements ExchangeType {
             return unroutable;
         }
 
-        /**
-         * Counts a message that has reached no queue behind this ring, if the ring routes it to an exchange. Any
-         * thread.
-         *
-         * @return whether it was counted
-         */
-        public boolean countDeadEnd(Message message) {
-            RingState<RingMember> state = ring.state();
-            RingMember member = state.destinationOf(hashOf(message));
-            if (member == null || member.destination().isQueue()) {
-                return false;
-            }
-            member.deadEndOrNew().count(message, state.epoch());
-            return true;
+        /** The messages that have reached no queue since the ring became empty. It means nothing for any other ring. */
+        public DeadEnd whileEmpty() {
+            return whileEmpty;
         }
 
-        /** Counts the publishes at a {@link DeadEnd} that were dropped, and neither returned nor nacked. */
+        /**
+         * Counts a message that has reached no queue behind this ring. Any thread.
+         *
+         * @return where it was counted; null if the ring has changed, and now routes it to a queue
+         */
+        public @Nullable DeadEnd countDeadEnd(Message message) {
+            RingState<RingMember> state = ring.state();
+            RingMember member = state.destinationOf(hashOf(message));
+            if (member != null && member.destination().isQueue()) {
+                return null;
+            }
+            DeadEnd deadEnd = member == null ? whileEmpty : member.deadEndOrNew(dropped);
+            deadEnd.count(message, state.epoch());
+            return deadEnd;
+        }
+
+        /** Counts the publishes that were dropped behind a destination exchange, and neither returned nor nacked. */
         public LongAdder dropped() {
             return dropped;
         }
@@ -342,6 +350,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             RingMember left = members.remove(destination);
             if (left != null) {
                 left.leave();
+                whileEmpty = new DeadEnd();
             }
         }
 

@@ -2,11 +2,15 @@ package io.jumpmq.broker.exchange;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.metrics.EpochCounter;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that a ring has routed to one exchange, and that have then reached no queue. The last one is kept without
- * its body: routing it again shows whether the bindings have been repaired, even if nothing is published. Thread-safe.
+ * The messages that have reached no queue, either behind one destination exchange of a ring, or because the ring was empty.
+ * The last one is kept without its body: routing it again shows whether the bindings have been repaired, even if nothing is
+ * published. The last one that was dropped, and neither returned nor kept by its sender, is kept too. Thread-safe.
  */
 public final class DeadEnd {
     /**
@@ -21,17 +25,49 @@ public final class DeadEnd {
     private record Last(Message message, long routed) {}
 
     private final EpochCounter routed;
+    private final LongAdder droppedPublishes;
     private final EpochCounter unroutable = new EpochCounter();
+    private final AtomicReference<@Nullable Last> lastDropped = new AtomicReference<>();
     private volatile @Nullable Last last;
 
-    DeadEnd(EpochCounter routed) {
+    /** Creates the dead end of an empty ring, which has no destination whose counters it could share. */
+    DeadEnd() {
+        this(new EpochCounter(), new LongAdder());
+    }
+
+    DeadEnd(EpochCounter routed, LongAdder droppedPublishes) {
         this.routed = routed;
+        this.droppedPublishes = droppedPublishes;
     }
 
     void count(Message message, long epoch) {
         unroutable.count(epoch);
         last = new Last(
                 new Message(message.exchange(), message.routingKey(), message.header(), NO_BODY), routed.total());
+    }
+
+    /** Notes that the last message was dropped. */
+    public void noteDrop() {
+        lastDropped.set(last);
+    }
+
+    /** As {@link #noteDrop}, for a client's message, which also counts in the ring's metric. */
+    public void countDroppedPublish() {
+        noteDrop();
+        droppedPublishes.increment();
+    }
+
+    /**
+     * Whether a recent message was dropped, and would be dropped again. Once it would not, it is forgotten, so that only
+     * a new drop brings the problem back.
+     */
+    public boolean isDropping(Predicate<Message> reachesNoQueue) {
+        Last known = lastDropped.get();
+        if (known != null && isRecent(known) && reachesNoQueue.test(known.message)) {
+            return true;
+        }
+        lastDropped.compareAndSet(known, null);
+        return false;
     }
 
     public EpochCounter unroutable() {
@@ -41,6 +77,10 @@ public final class DeadEnd {
     /** The last message that has reached no queue; null if many have reached one since. */
     public @Nullable Message recentMessage() {
         Last known = last;
-        return known == null || routed.total() - known.routed >= RECOVERY_MESSAGES ? null : known.message;
+        return known != null && isRecent(known) ? known.message : null;
+    }
+
+    private boolean isRecent(Last known) {
+        return routed.total() - known.routed < RECOVERY_MESSAGES;
     }
 }

@@ -4,6 +4,7 @@ import io.jumpmq.metrics.EpochCounter;
 import io.jumpmq.plugin.Destination;
 import java.lang.ref.WeakReference;
 import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,10 +69,10 @@ public final class RingMember {
         return deadEnd;
     }
 
-    synchronized DeadEnd deadEndOrNew() {
+    synchronized DeadEnd deadEndOrNew(LongAdder droppedPublishes) {
         DeadEnd known = deadEnd;
         if (known == null) {
-            known = new DeadEnd(routed);
+            known = new DeadEnd(routed, droppedPublishes);
             deadEnd = known;
         }
         return known;

@@ -29,7 +29,7 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
     private final Loop loop;
     private final QueueMailbox mailbox;
     private final Forwarder forwarder;
-    private final Routing firstRouting = new Routing();
+    private final Routing firstRouting = Routing.dropping();
 
     private long quietUntilMillis = Long.MIN_VALUE;
 

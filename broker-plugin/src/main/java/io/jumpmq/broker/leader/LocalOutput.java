@@ -81,7 +81,7 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
 
     @Override
     public Route route(QueueEntry entry) {
-        return route(entry, new Routing());
+        return route(entry, core.settings().deadLettersAtLeastOnce() ? new Routing() : Routing.dropping());
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Routing;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.DeadEnd;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.fence.Fences;
 import io.jumpmq.broker.fence.Route;
@@ -88,8 +88,8 @@ public final class Publisher {
     /** Whether any route has had a {@linkplain Routing#hasDeadEnd dead end}. Until then, no message is routed again to count it. */
     private boolean hasMetDeadEnd;
 
-    /** The rings that have led the message in {@link #finishUnroutable} to no queue; empty at all other times. */
-    private List<ConsistentHashRouter> deadEndRings = List.of();
+    /** The dead ends of the message in {@link #finishUnroutable}; empty at all other times. */
+    private List<DeadEnd> deadEnds = List.of();
 
     public Publisher(
             Catalog catalog, RouteSource routes, DropCounters drops, VirtualHost vhost, Loop loop, Watcher watcher) {
@@ -226,7 +226,7 @@ public final class Publisher {
         counters.unroutable(mandatory);
         if (!mandatory && !isNacked) {
             drops.count(DropReason.UNROUTABLE, exchange, 1);
-            deadEndRings.forEach(ring -> ring.dropped().increment());
+            deadEnds.forEach(DeadEnd::countDroppedPublish);
         }
     }
 
@@ -273,12 +273,12 @@ public final class Publisher {
     private void finishUnroutable(ExchangeRecord exchange, Message message, Runnable unroutable) {
         // A fence may have found another route than this publisher has seen.
         if ((hasMetDeadEnd || fences != null) && rerouteOrDrop(exchange, message).length == 0) {
-            deadEndRings = rerouting.countDeadEnds(message);
+            deadEnds = rerouting.countDeadEnds(message);
         }
         try {
             unroutable.run();
         } finally {
-            deadEndRings = List.of();
+            deadEnds = List.of();
         }
     }
 

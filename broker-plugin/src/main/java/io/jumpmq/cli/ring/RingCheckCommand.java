@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
             "Checks that a ring is consistent.",
             "For a file, checks the format, the limits and the digest (a checksum), and exits with 2 on failure.",
             "For an exchange, checks that all nodes have the same buckets, and that the buckets match the digest and the binding weights."
-                    + " It also checks that no queue has been abandoned by its consumer. If any of these checks fails, it exits with 1.",
-            "The command also reports messages that reach no queue, and queues that are down or have a critical problem."
+                    + " It also checks that the ring drops no messages, and that no queue has been abandoned by its consumer. If any of these checks fails, it exits with 1.",
+            "The command also reports messages that return to their publishers, and queues that are down or have a critical problem."
                     + " These findings do not change the exit code."
         },
         mixinStandardHelpOptions = true)
@@ -70,7 +70,7 @@ final class RingCheckCommand implements Callable<Integer> {
         Agreement nodes = JsonRecords.read(nodesJson, Agreement.class);
         boolean isSame = nodes.verdict().equals("same");
         RingHealth health = ring.healthWithProblems();
-        boolean passes = isConsistent && !health.hasAbandonedQueues();
+        boolean passes = isConsistent && !health.hasAbandonedQueues() && !health.dropsMessages();
         if (format == Format.json) {
             ObjectNode json = Json.MAPPER.createObjectNode();
             json.put("exchange", ring.title());
@@ -79,12 +79,12 @@ final class RingCheckCommand implements Callable<Integer> {
             json.setAll((ObjectNode) nodesJson);
             console.print(Json.pretty(json));
         } else if (isConsistent) {
-            String head = passes
-                    ? health.objection()
+            String head = health.hasAbandonedQueues()
+                    ? ring.title() + " is not sound: a queue has messages and no consumer\n"
+                    : health.objection()
                             .map(objection ->
                                     ring.title() + " is consistent (" + summary(state) + "), but " + objection + "\n")
-                            .orElseGet(() -> sound(ring.title(), state))
-                    : ring.title() + " is not sound: a queue has messages and no consumer\n";
+                            .orElseGet(() -> sound(ring.title(), state));
             console.print(head + health.banner() + health.loadWarning() + RingReport.nodes(nodes));
         } else {
             console.print(ring.title() + " is not sound: its bindings have the weights " + shown(bindings)

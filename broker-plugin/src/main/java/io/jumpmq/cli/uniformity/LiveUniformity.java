@@ -52,10 +52,9 @@ final class LiveUniformity {
     @Option(
             names = "--load",
             paramLabel = "N",
-            description =
-                    "Publish N messages with distinct random keys."
-                            + " The command first creates the exchange and the queues, with the weights from --queues."
-                            + " It refuses an exchange or a queue that exists, unless an earlier --load has created it.")
+            description = "Publish N messages with distinct random keys."
+                    + " The command first creates the exchange and the queues, with the weights from --queues."
+                    + " It refuses an exchange or a queue that exists, unless an earlier --load has created it.")
     private @Nullable Long load;
 
     @Option(

@@ -25,6 +25,7 @@ public final class ProblemCounts {
             ProblemKind.CLOCK_DIFFERS,
             ProblemKind.QUEUES_DOWN,
             ProblemKind.UNDER_REPLICATED,
+            ProblemKind.UNROUTABLE,
             ProblemKind.ABANDONED,
             ProblemKind.STRANDED,
             ProblemKind.UNBOUND,

@@ -14,6 +14,7 @@ import io.jumpmq.management.api.nodes.NodeResources;
 import io.jumpmq.management.api.parameters.ShovelResources;
 import io.jumpmq.management.api.rings.FlappingWeight;
 import io.jumpmq.management.api.rings.NestedRing;
+import io.jumpmq.management.api.rings.RingDrops;
 import io.jumpmq.management.api.rings.RingProblemsPart;
 import io.jumpmq.management.api.rings.RowsForUser;
 import io.jumpmq.management.api.rings.UndoneWeight;
@@ -49,7 +50,10 @@ public final class ProblemResources {
     static final int MAX_ROWS = 200;
 
     private static final String PART = RingProblemsPart.NAME;
-    private static final String REFUSALS = "refused_requests";
+
+    /** A router's rows. Nodes of all releases know the part by this name. */
+    private static final String OF_ROUTER = "refused_requests";
+
     private static final String RECENT = "recent";
     private static final String CLOCK = "clock";
 
@@ -78,7 +82,7 @@ public final class ProblemResources {
                 call -> call.asks(RingProblemsPart.RINGS)
                         ? RingProblemsPart.of(node, call, this::ofObjects)
                         : own(call));
-        gathering.part(REFUSALS, call -> Answer.of(RefusalProblems.of(node, call)));
+        gathering.part(OF_ROUTER, this::ofRouter);
     }
 
     public ProblemRecorder recorder() {
@@ -150,12 +154,10 @@ public final class ProblemResources {
                 reported.add(new NodeProblems(node).ofSilentNode(member, conditions));
             }
         }
+        gathering.ofRouters(OF_ROUTER, call).forEach(document -> reported.addAll(Listing.maps(document)));
         FirstItems<Map<String, @Nullable Object>> rows = new FirstItems<>(MAX_ROWS, Problem.ORDER);
         reported.forEach(rows::add);
         clocks.rows().forEach(rows::add);
-        gathering
-                .ofRouters(REFUSALS, call)
-                .forEach(document -> Listing.maps(document).forEach(rows::add));
         UnservedQueues unserved = new UnservedQueues(parts.apply(UnservedQueues.PART));
         unserved.all().forEach(queue -> rows.add(UnservedProblem.of(queue)));
         addDerived(rows, parts, call);
@@ -207,10 +209,18 @@ public final class ProblemResources {
         return Answer.of(document);
     }
 
+    private Answer ofRouter(Call call) {
+        return Answer.of(Stream.concat(
+                        RefusalProblems.of(node, call).stream(),
+                        call.visibleVhosts().stream().flatMap(RingDrops::problems))
+                .toList());
+    }
+
     /** This node's rows about the definitions and rings of a virtual host. */
     private Stream<Map<String, @Nullable Object>> ofObjects(VirtualHost vhost) {
         Stream.Builder<Map<String, @Nullable Object>> rows = Stream.builder();
         node.keptObjects().problems(vhost).forEach(rows::add);
+        RingDrops.problems(vhost).forEach(rows::add);
         vhost.exchanges().stream()
                 .filter(ExchangeRecord::hasRing)
                 .flatMap(NestedRing::starvedBy)

@@ -12,6 +12,7 @@ import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.Problem;
+import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The {@link DeadEnd}s of a ring, summed over all nodes and routers. Each reports its own in the field {@link #FIELD} of
+ * The {@link DeadEnd}s of a ring's destinations, summed over all nodes and routers. Each reports its own in the field {@link #FIELD} of
  * its {@link RingTraffic#part}. Not thread-safe.
  */
 final class RingDeadEnds {
@@ -30,7 +31,7 @@ final class RingDeadEnds {
     static final String FIELD = "dead_ends";
 
     /** The kind of the ring's warning, and of its worst problem. */
-    static final String KIND = "unroutable";
+    static final String KIND = ProblemKind.UNROUTABLE.text();
 
     private static final String SINCE_EPOCH = "since_epoch";
     private static final String TOTAL = "total";
@@ -83,9 +84,13 @@ final class RingDeadEnds {
         if (recent == null || !(member.destination() instanceof ExchangeRecord exchange)) {
             return Optional.empty();
         }
+        return reachesNoQueue(vhost, exchange, recent) ? Optional.of(recent) : Optional.empty();
+    }
+
+    static boolean reachesNoQueue(VirtualHost vhost, ExchangeRecord from, Message message) {
         Routing routing = Routing.uncounted();
-        vhost.routeDue(exchange, recent, routing);
-        return routing.queues().size() == 0 ? Optional.of(recent) : Optional.empty();
+        vhost.routeDue(from, message, routing);
+        return routing.queues().size() == 0;
     }
 
     private void add(ScatterGather.Part part) {

@@ -10,7 +10,6 @@ import io.jumpmq.management.api.common.ScatterGather.Part;
 import io.jumpmq.management.api.rings.document.AbandonedQueue;
 import io.jumpmq.management.api.rings.document.RingCondition;
 import io.jumpmq.management.api.rings.document.WorstProblem;
-import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import io.jumpmq.management.api.status.UnservedProblem;
@@ -61,7 +60,7 @@ final class RingProblems {
     /**
      * Asks the nodes about the rings that the request's path covers.
      *
-     * @param gathering must include the routers if {@link #condition(ExchangeRecord)} is to know their dead ends
+     * @param gathering must include the routers, or the messages that they drop go unseen
      */
     RingProblems(Node node, ScatterGather gathering, Call call, RingQueues queues, List<ExchangeRecord> rings) {
         this.health = new ReplicaHealth(node);
@@ -170,14 +169,17 @@ final class RingProblems {
     /** Messages that are lost come first, then those that are refused, and then those that wait. */
     private @Nullable WorstProblem worst(
             boolean hasDeadEnd, Stream<QueueRecord> receiving, Stream<Map<String, @Nullable Object>> found) {
+        Optional<WorstProblem> first = found.min(RingRows.ORDER).map(RingProblems::summary);
         return hasDeadEnd
+                        || first.filter(row -> row.kind().equals(RingDeadEnds.KIND))
+                                .isPresent()
                 ? critical(RingDeadEnds.KIND, null)
                 : receiving
                         .filter(health::isDown)
                         .map(QueueRecord::name)
                         .min(Comparator.naturalOrder())
                         .map(queue -> critical(ProblemKind.QUEUES_DOWN.text(), queue))
-                        .or(() -> found.min(Problem.ORDER).map(RingProblems::summary))
+                        .or(() -> first)
                         .orElse(null);
     }
 

@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,6 +19,12 @@ import org.jspecify.annotations.Nullable;
  * their field {@code exchange}. A row about a weight belongs only to the ring that has the weight.
  */
 final class RingRows {
+    /** As in the list of problems, but lost messages come first. */
+    static final Comparator<Map<String, @Nullable Object>> ORDER = Comparator.comparing(
+                    (Map<String, @Nullable Object> row) ->
+                            !ProblemKind.UNROUTABLE.text().equals(row.get("kind")))
+            .thenComparing(Problem.ORDER);
+
     private static final String EXCHANGE = "exchange";
     private static final String QUEUE = "queue";
     private static final Set<String> ABOUT_WEIGHTS =
@@ -45,7 +52,7 @@ final class RingRows {
     List<Map<String, @Nullable Object>> of(ExchangeRecord ring, Collection<QueueRecord> queues) {
         return Stream.concat(about(ring, EXCHANGE, ring.name()), ofQueues(ring, queues))
                 .distinct()
-                .sorted(Problem.ORDER)
+                .sorted(ORDER)
                 .toList();
     }
 

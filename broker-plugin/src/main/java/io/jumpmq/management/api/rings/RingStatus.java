@@ -92,7 +92,7 @@ final class RingStatus {
         RingOrder ordering = order.document(plain);
         HeldKeys held = pauses.document(call);
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
-        RingProblems problems = new RingProblems(node, gathering, call, ringQueues, List.of(exchange));
+        RingProblems problems = new RingProblems(node, gathering.withRouters(), call, ringQueues, List.of(exchange));
         List<Map<String, @Nullable Object>> rows = problems.rows(exchange);
         List<Map<String, @Nullable Object>> listed = rows.subList(0, Math.min(rows.size(), MAX_PROBLEMS));
         List<StatusDocument.Destination> destinations = new ArrayList<>();

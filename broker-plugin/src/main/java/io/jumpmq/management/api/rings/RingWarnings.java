@@ -68,11 +68,17 @@ public final class RingWarnings<D> {
 
     /** The warnings that follow from the ring's buckets alone, without a running broker. */
     public List<Warning> ofBuckets() {
-        return excess(minimalOption());
+        return ofBuckets(minimalOption());
     }
 
-    private List<Warning> excess(String remedy) {
-        if (change.movement().total() <= USUAL_MULTIPLE * minimum(change) + TOLERANCE) {
+    /** @param remedy ends the warning about needless movement */
+    private List<Warning> ofBuckets(String remedy) {
+        if (change.before().bucketCount() > 0 && change.after().bucketCount() == 0) {
+            return List.of(new Warning(
+                    "empty",
+                    "the ring will be empty, so it will drop every message that is not mandatory, unless it has an"
+                            + " alternate exchange"));
+        } else if (change.movement().total() <= USUAL_MULTIPLE * minimum(change) + TOLERANCE) {
             return List.of();
         }
         return List.of(new Warning(
@@ -136,7 +142,7 @@ public final class RingWarnings<D> {
                 .filter(one -> !retiring.contains(one))
                 .filter(having(states, DestinationState::pinned));
         add(all, "pinned", pinned, "these destinations stay pinned, so a bind will not change their new weights: ");
-        all.addAll(retiring.isEmpty() ? ofBuckets() : excess("")); // A retirement cannot scale the other weights.
+        all.addAll(retiring.isEmpty() ? ofBuckets() : ofBuckets("")); // A retirement cannot scale the other weights.
         return all;
     }
 

@@ -53,6 +53,7 @@ public enum ProblemKind {
     TENANT_LIMITED(Severity.INFO),
     BACKING_OFF(Severity.INFO),
     TENANT_BACKING_OFF(Severity.INFO),
+    UNROUTABLE(Severity.CRITICAL),
     ABANDONED(Severity.CRITICAL),
     STRANDED(Severity.CRITICAL),
     UNBOUND(Severity.CRITICAL),
