@@ -90,6 +90,9 @@ public final class Keys {
             line++;
             if (text.indexOf(0) >= 0) {
                 throw new IOException("line " + line + " contains a zero byte: " + REMEDY);
+            } else if (text.startsWith("\uFEFF") || text.startsWith("\u001A")) {
+                throw new IOException("line " + line + " begins with " + TextFile.visible(text.substring(0, 1))
+                        + ", which is left over from joining files: remove this invisible character");
             } else if (!text.isEmpty()) {
                 takeBlanksUpTo(line - 1);
                 taker.take(line, text);
@@ -135,16 +138,14 @@ public final class Keys {
                 throw new IOException("line " + line + " is not UTF-8: " + REMEDY);
             } else if (key.isEmpty()) {
                 add(line, "has the empty key");
-            } else if (isInvisible(key.charAt(0)) || isInvisible(key.charAt(key.length() - 1))) {
-                add(line, "begins or ends with white space or an invisible character, which is part of the key");
+            } else if (isPadding(key.charAt(0)) || isPadding(key.charAt(key.length() - 1))) {
+                add(line, "begins or ends with white space, which is part of the key");
             }
             return key.getBytes(UTF_8);
         }
 
-        private static boolean isInvisible(char character) {
-            return Character.isSpaceChar(character)
-                    || Character.isISOControl(character)
-                    || Character.getType(character) == Character.FORMAT;
+        private static boolean isPadding(char character) {
+            return character == '\t' || Character.isSpaceChar(character);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.jumpmq.cli.uniformity;
 
-import java.util.ArrayList;
+import de.siegmar.fastcsv.reader.CsvParseException;
+import de.siegmar.fastcsv.reader.CsvReader;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,15 +25,19 @@ enum Delimiter {
     private static final Pattern NUMBER_LAST = Pattern.compile(".* \\d++", Pattern.DOTALL);
     private static final Pattern GAP = Pattern.compile(" {2,}+");
 
-    private final char character;
+    @SuppressWarnings("ImmutableEnumChecker") // Only the constructor changes it.
+    private final CsvReader.CsvReaderBuilder csv;
 
     Delimiter(char character) {
-        this.character = character;
+        csv = CsvReader.builder()
+                .fieldSeparator(character)
+                .trimWhitespacesAroundQuotes(true)
+                .allowUnclosedQuote(false);
     }
 
     /**
-     * The cells of a row, unquoted as in RFC 4180; null if the row ends inside quotes. In aligned columns, quotes are
-     * ordinary characters, and the padding is no part of a cell.
+     * The cells of a row, unquoted as in RFC 4180; null if a quote is open or misplaced. In aligned columns, quotes
+     * are ordinary characters, and the padding is no part of a cell.
      */
     @Nullable List<String> split(String row) {
         if (this == space) {
@@ -61,24 +66,10 @@ enum Delimiter {
     }
 
     private @Nullable List<String> splitUnquoting(String row) {
-        List<String> cells = new ArrayList<>();
-        StringBuilder cell = new StringBuilder();
-        boolean isQuoted = false;
-        for (int i = 0; i < row.length(); i++) {
-            char next = row.charAt(i);
-            if (isQuoted && row.startsWith("\"\"", i)) {
-                cell.append(row.charAt(i++));
-            } else if (next == '"' && (isQuoted || cell.chars().allMatch(before -> before == ' '))) {
-                cell.setLength(isQuoted ? cell.length() : 0);
-                isQuoted = !isQuoted;
-            } else if (next == character && !isQuoted) {
-                cells.add(cell.toString());
-                cell.setLength(0);
-            } else {
-                cell.append(next);
-            }
+        try {
+            return row.isEmpty() ? List.of("") : csv.ofSingleCsvRecord(row).getFields();
+        } catch (CsvParseException e) {
+            return null;
         }
-        cells.add(cell.toString());
-        return isQuoted ? null : cells;
     }
 }

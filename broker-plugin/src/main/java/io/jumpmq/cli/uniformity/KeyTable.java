@@ -49,11 +49,17 @@ final class KeyTable {
         }
         rowLine = continues ? rowLine : line;
         row.append(text);
-        List<String> cells = continues && text.indexOf('"') < 0 ? null : layout.shape.split(row.toString());
-        if (cells != null) {
-            row.setLength(0);
-            take(cells);
-        } else if (row.append('\n').length() > MAX_ROW_LENGTH) {
+        if (!continues || text.contains("\"")) {
+            List<String> cells = layout.shape.split(row.toString());
+            if (cells != null) {
+                row.setLength(0);
+                take(cells);
+                return;
+            } else if (layout.shape.split(row + "\"") == null) {
+                throw invalid("has text after a closing quote; write a quote within a cell twice");
+            }
+        }
+        if (row.append('\n').length() > MAX_ROW_LENGTH) {
             throw invalid("opens a quote that does not end within " + MAX_ROW_LENGTH + " characters");
         }
     }

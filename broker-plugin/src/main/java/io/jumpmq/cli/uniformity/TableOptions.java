@@ -66,12 +66,6 @@ final class TableOptions {
         if (plain || filled.isEmpty()) {
             return null;
         }
-        if (!isAsked && OtherFormats.isJsonArray(filled)) {
-            throw new UsageException("the keys seem to be a JSON array: " + OtherFormats.jsonAdvice(filled)
-                    + "; if each whole line is a key, pass --plain");
-        }
-        Optional<String> otherFormat = isAsked ? Optional.empty() : OtherFormats.note(filled);
-        otherFormat.ifPresent(console::complain);
         boolean isUniq = (delimiter == null || delimiter == Delimiter.space)
                 && filled.stream().allMatch(COUNTED.asMatchPredicate())
                 && filled.stream().anyMatch(line -> line.startsWith(" "));
@@ -79,9 +73,7 @@ final class TableOptions {
         TableShape shape = known == null ? TableShape.of(lines) : TableShape.of(lines, known);
         boolean isQuoted = filled.size() > 1 && filled.stream().skip(1).allMatch(QUOTED.asMatchPredicate());
         if (!isAsked && !isUniq && !(shape.width() == 1 ? isQuoted || shape.isUnderlined() : shape.hasHeader())) {
-            doubt(shape, filled, judgesLoad)
-                    .filter(note -> otherFormat.isEmpty())
-                    .ifPresent(console::complain);
+            doubt(shape, filled, judgesLoad).ifPresent(console::complain);
             return null;
         }
         boolean isAboveQuotes =

@@ -56,10 +56,10 @@ class SavedFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a\n\uFEFFb\n", "a\n\u001A"})
-    void theLeftoversOfJoiningFilesGetANote(String keys) {
+    void theLeftoversOfJoiningFilesAreRefused(String keys) {
         assertThat(CommandLineRun.withInput(keys.getBytes(UTF_8), "ring", "locate", "--buckets", "1")
                         .err())
-                .contains("line 2 begins or ends with white space or an invisible character");
+                .contains("line 2 begins with <U+", "remove this invisible character");
     }
 
     @ParameterizedTest

@@ -36,6 +36,7 @@ class KeyTablesTest {
             `messages\tcustomer~90\ta b~10\tsüd`                    ! ``
             `     90 a b~     10 süd`                               ! ``
             Export,,~,,~key,count,~a b,90.0,~,,~süd, 10,~Total,100, ! ``
+            `count,key~90, "a b" ~10, "süd"`                        ! ``
             key,count~a b,5E1~süd,10~a b,40~idle,0                   ! ``
             a b,90~süd,10                                           ! --count-column 2
             a b 90~süd 10                                           ! --count-column 2
@@ -97,12 +98,10 @@ class KeyTablesTest {
             customer,orders~a,90~b,10    ! --count-column with one of 1 ('customer'), 2 ('orders')
             id,customer,count~1,a,9~2,b,1! --column with one of
             key,count~a,1.000~b,1        ! line 2 has the count '1.000'
-            [~  "a",~  "b"~]             ! a JSON array
-            ["a","b"]                    ! a JSON array
-            [17, 18]                     ! a JSON array
             ` a~ b`                      ! every line begins with a space
             key,count~a,1~b,-1           ! line 3 has the count '-1'
             key,count~a,1~b,c,1~d,1      ! line 3 has 3 columns instead of 2
+            key,count~a,1~c,1~"b" c,1    ! line 4 has text after a closing quote
             key,count~a,1~c,1~"b,1       ! line 4 opens a quote
             """)
     void anAmbiguousOrDamagedTableStopsTheCheck(String table, String message) {
