@@ -57,7 +57,7 @@ public final class Main {
      */
     private static int run(Console console, String[] arguments) {
         try {
-            return JumpMqCommand.runProcess(console, commands(console), arguments);
+            return JumpMqCommand.run(console, commands(console), arguments);
         } catch (Error e) {
             console.complain("internal error: " + e);
             e.printStackTrace(console.err());

@@ -44,21 +44,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class JumpMqCommand {
     private JumpMqCommand() {}
 
-    /**
-     * Runs the command line of this process and returns the exit code.
-     *
-     * @param more additional commands, by name; each is created only if it is needed
-     * @param decoded the arguments, as Java has decoded them
-     */
-    public static int runProcess(Console console, Map<String, Supplier<?>> more, String... decoded) {
-        try {
-            return run(console, more, ProcessArguments.utf8(decoded));
-        } catch (UsageException e) {
-            console.complain(String.valueOf(e.getMessage()));
-            return usageCode(commandLine(console, more), decoded[0]);
-        }
-    }
-
     /** The named command's exit code for invalid usage or input. */
     private static int usageCode(CommandLine root, String name) {
         return root.getSubcommands().getOrDefault(name, root).getCommandSpec().exitCodeOnInvalidInput();
@@ -70,6 +55,12 @@ public final class JumpMqCommand {
         if (arguments.length == 0) {
             commandLine.usage(console.err(), CommandLine.Help.Ansi.OFF);
             return ExitCodes.USAGE;
+        }
+        // Java decodes arguments by the locale. A key with a replaced character would go to the wrong bucket.
+        if (Stream.of(arguments).anyMatch(word -> word.contains("\uFFFD"))) {
+            console.complain("an argument is not text in the locale's encoding: pass UTF-8 and set LC_ALL=C.UTF-8, or"
+                    + " pass binary keys in hexadecimal with --hex");
+            return usageCode(commandLine, arguments[0]);
         }
         // picocli takes a value that looks like an option for a missing value, even in --tenant=-production.
         commandLine.setAllowOptionsAsOptionParameters(

@@ -55,6 +55,14 @@ class LauncherOptionsTest {
         return arguments;
     }
 
+    @ParameterizedTest
+    @EnabledOnOs(OS.LINUX)
+    @ValueSource(strings = {"C", "xx_XX.UTF-8"})
+    void javaGetsAnInstalledUtf8Locale(String locale) throws Exception {
+        Files.writeString(folder.resolve("bin/java"), "#!/bin/sh\nlocale charmap; printf '%s\\n' \"$@\"\n");
+        assertThat(javaArguments("ring", "LANG", locale)).startsWith("UTF-8");
+    }
+
     @Test
     void configCheckRunsWithTheSameHeapLimitAsTheServer() throws Exception {
         assertThat(javaArguments("config check", "JUMPMQ_JAVA_OPTS", "")).contains("-XX:MaxRAMPercentage=50");
