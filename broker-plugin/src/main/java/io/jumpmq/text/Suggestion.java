@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.commons.text.similarity.DamerauLevenshteinDistance;
 
 /** Suggests the closest known word for a misspelled one. */
 public final class Suggestion {
@@ -38,28 +39,8 @@ public final class Suggestion {
         return Math.abs(given.length() - known.length()) <= near && distance(given, known) <= near;
     }
 
-    /**
-     * The edit distance: insertions, deletions, substitutions and swaps of adjacent letters (optimal string alignment).
-     */
-    static int distance(String a, String b) {
-        int[] beforeLast = new int[0];
-        int[] last = new int[b.length() + 1];
-        for (int j = 0; j <= b.length(); j++) {
-            last[j] = j;
-        }
-        for (int i = 1; i <= a.length(); i++) {
-            int[] row = new int[b.length() + 1];
-            row[0] = i;
-            for (int j = 1; j <= b.length(); j++) {
-                int other = a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1;
-                row[j] = Math.min(Math.min(last[j], row[j - 1]) + 1, last[j - 1] + other);
-                if (i > 1 && j > 1 && a.charAt(i - 1) == b.charAt(j - 2) && a.charAt(i - 2) == b.charAt(j - 1)) {
-                    row[j] = Math.min(row[j], beforeLast[j - 2] + 1);
-                }
-            }
-            beforeLast = last;
-            last = row;
-        }
-        return last[b.length()];
+    /** The edit distance, in which a swap of adjacent letters is one edit. */
+    private static int distance(String a, String b) {
+        return new DamerauLevenshteinDistance().apply(a, b);
     }
 }

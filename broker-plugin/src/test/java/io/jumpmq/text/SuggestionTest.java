@@ -22,13 +22,4 @@ class SuggestionTest {
         assertThat(Suggestion.of("", KNOWN)).isEmpty();
         assertThat(Suggestion.of("x", List.of())).isEmpty();
     }
-
-    @Test
-    void theDistanceCountsSingleLetterEdits() {
-        assertThat(Suggestion.distance("queue", "queue")).isZero();
-        assertThat(Suggestion.distance("queue", "quue")).isEqualTo(1);
-        assertThat(Suggestion.distance("queue", "qeueu")).isEqualTo(2);
-        assertThat(Suggestion.distance("", "abc")).isEqualTo(3);
-        assertThat(Suggestion.distance("ab", "ba")).isEqualTo(1);
-    }
 }

@@ -11,6 +11,8 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintWriter;
+import org.apache.commons.io.output.ProxyOutputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The three streams of a command. Text is UTF-8 whatever the locale, so that output is the same everywhere. Except
@@ -34,6 +36,9 @@ public final class Console {
     private final boolean progress;
     private final boolean interactive;
 
+    /** Why a write to standard output has failed. A {@link PrintWriter} would hide that. */
+    private volatile @Nullable IOException lostOutput;
+
     /**
      * Creates a console on these streams.
      *
@@ -42,7 +47,13 @@ public final class Console {
      */
     public Console(InputStream in, OutputStream out, PrintWriter err, boolean progress, boolean interactive) {
         this.in = in;
-        this.out = new FailFastOutputStream(out);
+        this.out = new ProxyOutputStream(out) {
+            @Override
+            protected void handleIOException(IOException e) throws IOException {
+                lostOutput = e;
+                throw e;
+            }
+        };
         this.rawErr = err;
         this.err = new PrintWriter(new InertWriter(err), true);
         this.progress = progress;
@@ -140,7 +151,7 @@ public final class Console {
         try {
             out.flush();
         } catch (IOException ignored) {
-            // The next write or flush repeats this failure.
+            // The next flush reports this failure.
         }
         err.println(line);
     }
@@ -151,6 +162,10 @@ public final class Console {
      * @throws OutputException if this or any earlier write has failed
      */
     public void flush() {
+        IOException earlier = lostOutput;
+        if (earlier != null) {
+            throw new OutputException(earlier);
+        }
         try {
             out.flush();
         } catch (IOException e) {
