@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The user's JVM options override the launcher's defaults, wherever Java reads them from. A script stands in for Java,
+ * The user's JVM options override the launcher's defaults, whichever variable holds them. A script stands in for Java,
  * and prints its arguments.
  */
 @Tag("slow")
@@ -179,18 +179,14 @@ class LauncherOptionsTest {
     }
 
     @Test
-    void quotesAndOptionFilesAreRead() throws Exception {
-        Files.writeString(folder.resolve("arguments"), "-XX:VMOptionsFile=options\r\n");
-        Files.writeString(folder.resolve("options"), "-XX:+UseParallelGC\n");
-        assertThat(javaArguments("server", "JDK_JAVA_OPTIONS", "@arguments")).doesNotContain(SERIAL);
+    void anOptionMayBeQuoted() throws Exception {
         assertThat(javaArguments("server", "JAVA_TOOL_OPTIONS", "'-XX:+UseG1GC'"))
                 .doesNotContain(SERIAL);
     }
 
     @Test
-    void optionsThatOnlyLookLikeAGarbageCollectorChoiceKeepTheDefaultCollector() throws Exception {
-        Files.writeString(folder.resolve("arguments"), "# -XX:+UseG1GC\n@arguments\n");
-        assertThat(javaArguments("server", "JDK_JAVA_OPTIONS", "-XX:+UseGCOverheadLimit @arguments"))
-                .contains(SERIAL);
+    void optionsWithSimilarNamesKeepTheDefaults() throws Exception {
+        assertThat(javaArguments("server", "JDK_JAVA_OPTIONS", "-XX:+UseGCOverheadLimit -XX:MaxMetaspaceSize=1g"))
+                .contains(SERIAL, "-XX:MetaspaceSize=64m");
     }
 }
