@@ -1,5 +1,7 @@
 package io.jumpmq.watch;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -19,11 +21,14 @@ import org.slf4j.LoggerFactory;
 public final class GuardedTimer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    /** A task that keeps failing in the same way is reported once in this time. */
-    private static final long REPEAT_MILLIS = 60_000;
+    /** Failures of one kind are reported once in this time. */
+    private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final ScheduledExecutorService executor;
     private final Consumer<Throwable> report;
+
+    /** When each kind of failure was last reported, by its class and origin. Belongs to the timer's thread. */
+    private final Map<String, Long> reportedNanos = new HashMap<>();
 
     public GuardedTimer(String threadName) {
         this(threadName, GuardedTimer::log);
@@ -49,13 +54,13 @@ public final class GuardedTimer implements AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // The task does not throw, and it ends with the timer.
     public void repeat(Runnable task, long firstMillis, long periodMillis) {
         executor.scheduleWithFixedDelay(
-                new Guarded(task, periodMillis), firstMillis, periodMillis, TimeUnit.MILLISECONDS);
+                () -> runGuarded(task), firstMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Runs a task once, after those that are due. Returns false if the timer has stopped. */
     public boolean runSoon(Runnable task) {
         try {
-            executor.execute(new Guarded(task, 0));
+            executor.execute(() -> runGuarded(task));
             return true;
         } catch (RejectedExecutionException e) {
             return false;
@@ -95,50 +100,34 @@ public final class GuardedTimer implements AutoCloseable {
         }
     }
 
-    private final class Guarded implements Runnable {
-        private final Runnable task;
-        private final long periodMillis;
-
-        /** The class and the origin of the failure that was reported last. */
-        private String reported = "";
-
-        private long sinceReportMillis;
-
-        Guarded(Runnable task, long periodMillis) {
-            this.task = task;
-            this.periodMillis = periodMillis;
+    private void runGuarded(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            failed(e);
         }
+    }
 
-        @Override
-        public void run() {
-            sinceReportMillis += periodMillis;
-            try {
-                task.run();
-            } catch (RuntimeException | Error e) {
-                failed(e);
+    private void failed(Throwable failure) {
+        try {
+            if (failure instanceof OutOfMemoryError || isNew(failure)) {
+                report.accept(failure);
             }
+        } catch (OutOfMemoryError again) {
+            // There is no memory even for the report. The task must still run again.
+            reportedNanos.clear();
         }
+    }
 
-        private void failed(Throwable failure) {
-            try {
-                if (failure instanceof OutOfMemoryError || isNew(failure)) {
-                    report.accept(failure);
-                }
-            } catch (OutOfMemoryError again) {
-                // There is no memory even for the report. The task must still run again.
-                reported = "";
-            }
+    private boolean isNew(Throwable failure) {
+        StackTraceElement[] stack = failure.getStackTrace();
+        String kind = failure.getClass().getName() + (stack.length == 0 ? "" : " at " + stack[0]);
+        long nowNanos = System.nanoTime();
+        Long lastNanos = reportedNanos.get(kind);
+        if (lastNanos != null && nowNanos - lastNanos < REPEAT_NANOS) {
+            return false;
         }
-
-        private boolean isNew(Throwable failure) {
-            StackTraceElement[] stack = failure.getStackTrace();
-            String kind = failure.getClass().getName() + (stack.length == 0 ? "" : " at " + stack[0]);
-            if (kind.equals(reported) && sinceReportMillis < REPEAT_MILLIS) {
-                return false;
-            }
-            reported = kind;
-            sinceReportMillis = 0;
-            return true;
-        }
+        reportedNanos.put(kind, nowNanos);
+        return true;
     }
 }

@@ -51,6 +51,19 @@ class GuardedTimerTest {
     }
 
     @Test
+    void aFailureThatSeveralSingleTasksRepeatIsLoggedOnce() throws InterruptedException {
+        Error repeated = new AssertionError("an invariant");
+        for (Error failure : List.of(repeated, new LinkageError("a class"), repeated, repeated)) {
+            timer.runSoon(() -> {
+                throw failure;
+            });
+        }
+        assertThat(timer.awaitDueTasks(30_000)).isTrue();
+
+        assertThatThrownBy(LogCheck::verify).hasMessageContainingAll("logged 2 errors", "an invariant", "a class");
+    }
+
+    @Test
     void eachLackOfMemoryReachesTheHandlerOfUncaughtExceptions() throws InterruptedException {
         List<Throwable> uncaught = new CopyOnWriteArrayList<>();
         timer.runSoon(() -> Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
