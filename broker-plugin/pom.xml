@@ -313,6 +313,9 @@
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>module-info.class</exclude>
+                    <!-- Only the build runs the generators of the manual. -->
+                    <exclude>io/jumpmq/app/Manuals.class</exclude>
+                    <exclude>io/jumpmq/cli/manual/**</exclude>
                     <!-- Parts of libraries that no code path reaches, as TrimmedJarIT checks. -->
                     <exclude>META-INF/services/io.undertow.client.ClientProvider</exclude>
                     <exclude>META-INF/services/io.undertow.server.handlers.builder.HandlerBuilder</exclude>

@@ -53,8 +53,7 @@ public final class GuardedTimer implements AutoCloseable {
     /** As {@link #repeat(Runnable, long)}, with another delay before the first run. */
     @SuppressWarnings("FutureReturnValueIgnored") // The task does not throw, and it ends with the timer.
     public void repeat(Runnable task, long firstMillis, long periodMillis) {
-        executor.scheduleWithFixedDelay(
-                () -> runGuarded(task), firstMillis, periodMillis, TimeUnit.MILLISECONDS);
+        executor.scheduleWithFixedDelay(() -> runGuarded(task), firstMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Runs a task once, after those that are due. Returns false if the timer has stopped. */

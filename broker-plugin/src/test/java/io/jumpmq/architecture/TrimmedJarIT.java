@@ -55,6 +55,15 @@ class TrimmedJarIT {
     }
 
     @Test
+    void lacksTheGeneratorsOfTheManual() throws IOException {
+        try (ZipFile jar = new ZipFile("target/jumpmq.jar")) {
+            assertThat(jar.stream().map(ZipEntry::getName))
+                    .contains("io/jumpmq/app/Main.class")
+                    .noneMatch(name -> name.matches("io/jumpmq/(cli/manual/|app/Manuals).+"));
+        }
+    }
+
+    @Test
     void hasEveryClassThatAServiceFileNames() throws IOException {
         List<String> providers = new ArrayList<>();
         try (ZipFile jar = new ZipFile("target/jumpmq.jar")) {
