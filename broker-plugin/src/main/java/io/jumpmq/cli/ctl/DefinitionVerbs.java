@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.management.definitions.Definitions;
+import io.jumpmq.store.disk.PrivateFiles;
 import io.jumpmq.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +48,10 @@ final class DefinitionVerbs {
         }
         ctl.banner("Exporting definitions in JSON to a file at \"" + file + "\" ...");
         try {
-            Files.write(Path.of(file), MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(definitions));
+            PrivateFiles.write(
+                    Path.of(file),
+                    MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(definitions),
+                    warning -> ctl.console().printError("Warning: " + warning));
         } catch (IOException e) {
             throw new CtlException(CtlException.USAGE, "Error:\n" + file + " cannot be written: " + e.getMessage());
         }

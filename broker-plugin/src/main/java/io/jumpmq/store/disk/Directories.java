@@ -40,13 +40,17 @@ final class Directories {
         return directory;
     }
 
-    /** As {@link #create}, for a directory in the data directory, whose flush must succeed. */
+    /**
+     * As {@link #create}, for a directory in the data directory, whose flush must succeed. It is closed to other users,
+     * because the data directory itself may be open to them, as a volume's mount point is.
+     */
     static void createInStore(Path directory) throws IOException {
         if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
             flushEntry(directory);
         } else {
             create(directory);
         }
+        PrivateFiles.closeToOthers(directory, LOG::warn);
     }
 
     private static void flushEntry(Path directory) throws IOException {

@@ -59,8 +59,8 @@ public final class FileDisk implements Disk {
     }
 
     /** Returns a disk whose directory is created with its first file. */
-    public static FileDisk madeWhenNeeded(Path directory) {
-        return new FileDisk(directory, !Files.isDirectory(directory));
+    public static FileDisk madeWhenNeeded(Path directory) throws IOException {
+        return Files.isDirectory(directory) ? new FileDisk(directory) : new FileDisk(directory, true);
     }
 
     private void make() throws IOException {

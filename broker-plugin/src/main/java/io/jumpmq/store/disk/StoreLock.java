@@ -6,8 +6,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -65,12 +63,7 @@ public final class StoreLock implements Closeable {
      * hashes.
      */
     private static Path made(Path directory) throws IOException {
-        FileAttribute<?>[] others = Directories.isPosix(directory)
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---"))
-                }
-                : new FileAttribute<?>[0];
-        return Directories.create(directory, others);
+        return Directories.create(directory, PrivateFiles.permissions(directory, "rwxr-x---"));
     }
 
     private static StoreLock lock(Path held, Path directory, String orElse) throws IOException {
