@@ -1278,10 +1278,23 @@ const scenarios = {
     await row('refused').waitFor({state: 'detached'});
     await window.close();
 
+    // The page offers changes only to a policymaker of the shovel's virtual host.
+    for (const tags of ['monitoring', 'monitoring,policymaker']) {
+      await api('PUT', ['users', 'watcher'], {password, tags});
+      const watcher = await Window.open(browser);
+      await watcher.login('watcher', password);
+      await watcher.page.getByRole('link', {name: 'Shovels'}).click();
+      await watcher.page.getByRole('table', {name: 'Shovels'}).getByText('archive').waitFor();
+      assert.strictEqual(await watcher.page.getByRole('button', {name: /^(Restart|Delete) archive/}).count(), 0);
+      await watcher.close();
+    }
+
     // A policymaker may not read the status, so the page lists the parameters, which contain the passwords.
     const maker = await Window.open(browser);
     await maker.login('mover', password);
     await maker.page.getByRole('link', {name: 'Shovels'}).click();
+    await press(maker.page, 'Restart archive');
+    await maker.page.getByText('Shovel archive is restarting.').waitFor();
     await press(maker.page, 'Delete archive…');
     assert.strictEqual(await showsPassword(maker.page), false);
     await confirmByName(maker.page, 'archive', 'Delete the shovel');

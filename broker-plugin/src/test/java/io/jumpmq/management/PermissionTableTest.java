@@ -125,9 +125,13 @@ class PermissionTableTest {
         return switch (tag) {
             case ADMINISTRATOR -> "monitoring,policymaker,impersonator";
             case "policymaker" -> "monitoring,impersonator";
-            case "monitoring" -> "policymaker,impersonator";
             default -> "impersonator";
         };
+    }
+
+    @Test
+    void theTagMonitoringAllowsNoChange() throws IOException {
+        assertThat(rows()).noneMatch(row -> row.tag().equals("monitoring"));
     }
 
     @Test

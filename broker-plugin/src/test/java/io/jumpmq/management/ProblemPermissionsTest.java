@@ -51,6 +51,20 @@ class ProblemPermissionsTest extends KeyScenario {
     }
 
     @Test
+    @Tag("slow")
+    void restartingAShovelNeedsTheTagPolicymaker() {
+        String shovel = "parameters/shovel/%2F/s";
+        api.put(shovel, """
+                {"value": {"src-uri": "amqp://", "src-queue": "dead", "dest-uri": "amqp://guest:wrong@", "dest-queue": "copy"}}""").expect(201);
+        try {
+            assertLacks(user(".*", ".*"), "shovel_stopped", "the tag policymaker");
+            assertPermitted(api, "shovel_stopped");
+        } finally {
+            api.delete(shovel);
+        }
+    }
+
+    @Test
     void listingStuckKeysNeedsOnlyReadPermission() throws Exception {
         declare("work", Map.of("x-queue-type", "elastic"));
         queues(0, "pause work key");

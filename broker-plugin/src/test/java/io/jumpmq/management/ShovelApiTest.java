@@ -133,18 +133,24 @@ class ShovelApiTest {
         monitor.put(SHOVEL, body("amqp://")).expect(401);
         monitor.get(SHOVEL).expect(401);
         monitor.delete(SHOVEL).expect(401);
-        for (Api other : List.of(user("policymaker"), user("management"))) {
+        Api policymaker = user("policymaker");
+        Api plain = user("management");
+        for (Api other : List.of(policymaker, plain)) {
             other.put("parameters/vhost-limits/%2F/limits", "{\"value\":{}}").expect(401);
             other.get("shovels").expect(401);
             other.get(STATUS).expect(401);
+        }
+        for (Api other : List.of(monitor, plain)) {
             other.delete(STATUS + "/restart").expect(401);
             other.delete(STATUS).expect(401);
         }
-        monitor.delete(STATUS + "/restart").expect(204);
-        monitor.delete(STATUS).expect(204);
+        assertThat(monitor.get("shovels").json().findValuesAsText("permitted")).containsExactly("false");
+        assertThat(admin.get("shovels").json().findValuesAsText("permitted")).containsExactly("true");
+        policymaker.delete(STATUS + "/restart").expect(204);
+        policymaker.delete(STATUS).expect(204);
         monitor.get(STATUS).expect(404);
-        monitor.delete(STATUS + "/restart").expect(404);
-        monitor.delete(STATUS).expect(204);
+        policymaker.delete(STATUS + "/restart").expect(404);
+        policymaker.delete(STATUS).expect(204);
         monitor.get("shovels/missing").expect(404);
     }
 
@@ -152,7 +158,8 @@ class ShovelApiTest {
     void monitoringShowsTheStatusOfOtherVirtualHostsButNotTheirDefinitions() {
         Api user = user("policymaker,monitoring");
         admin.put("parameters/shovel/other/s", body("amqp://")).expect(201);
-        assertThat(user.get("shovels/other").json()).hasSize(1);
+        assertThat(user.get("shovels/other").json().findValuesAsText("permitted"))
+                .containsExactly("false");
         assertThat(user.get("shovels/vhost/other/s").expect(200).json().has("value"))
                 .isFalse();
         assertThat(user.get("shovels/%2F").json()).isEmpty();

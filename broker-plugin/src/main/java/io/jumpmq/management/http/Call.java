@@ -149,6 +149,10 @@ public record Call(
         return tagged(MONITORING);
     }
 
+    public boolean isPolicymaker() {
+        return tagged(POLICYMAKER);
+    }
+
     public boolean isAdministrator() {
         return tagged();
     }
@@ -166,7 +170,7 @@ public record Call(
     }
 
     public void requirePolicymaker() {
-        if (!tagged(POLICYMAKER)) {
+        if (!isPolicymaker()) {
             throw HttpError.notAuthorised("User not authorised to access object");
         }
     }

@@ -61,9 +61,10 @@ const STATUS_COLUMNS = [
 ];
 
 export function shovelsPage(view) {
-    // A policymaker may declare and delete shovels, but only a monitoring user sees their status.
+    // A policymaker may declare, restart and delete shovels, but only a monitoring user sees their status.
     const seesStatus = view.has("administrator", "monitoring");
-    const path = ({ vhost, name }) => (seesStatus ? ["shovels", "vhost", vhost, name] : ["parameters", "shovel", vhost, name]);
+    const isPolicymaker = view.has("administrator", "policymaker");
+    const path = ({ vhost, name }) => ["shovels", "vhost", vhost, name];
     const send = (target, message) =>
         attempt(async () => {
             await view.send("DELETE", target);
@@ -86,7 +87,7 @@ export function shovelsPage(view) {
         h(
             "div",
             { class: "actions" },
-            seesStatus && h("button", { type: "button", "aria-label": `Restart ${shovel.name}`, onclick: () => restart(shovel) }, "Restart"),
+            h("button", { type: "button", "aria-label": `Restart ${shovel.name}`, onclick: () => restart(shovel) }, "Restart"),
             h("button", { type: "button", class: "danger", "aria-label": `Delete ${shovel.name}…`, onclick: () => remove(shovel) }, "Delete…"),
         );
     view.title("Shovels", !seesStatus && h("span", { class: "muted" }, "To see their status, you need the monitoring tag."));
@@ -97,12 +98,12 @@ export function shovelsPage(view) {
             { title: "Name", sort: "name", cell: shovel => shovel.name },
             { title: "Virtual host", sort: "vhost", minor: true, cell: shovel => shovel.vhost },
             ...(seesStatus ? STATUS_COLUMNS : []),
-            { title: "Actions", cell: actions },
+            ...(isPolicymaker ? [{ title: "Actions", cell: shovel => (!seesStatus || shovel.permitted ? actions(shovel) : "–") }] : []),
         ],
         key: shovel => JSON.stringify([shovel.vhost, shovel.name]),
         empty: "No shovels.",
     });
-    if (view.has("administrator", "policymaker")) {
+    if (isPolicymaker) {
         view.add(folded("Add or replace a shovel", shovelForm(view)));
     }
 }

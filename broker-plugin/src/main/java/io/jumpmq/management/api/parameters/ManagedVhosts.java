@@ -31,4 +31,15 @@ public final class ManagedVhosts {
         }
         return vhost;
     }
+
+    /** Whether the user may declare, delete and restart the shovels of a virtual host. */
+    static boolean mayChange(Call call, String vhost) {
+        return call.isPolicymaker() && include(call, vhost);
+    }
+
+    /** The virtual host named in the path, for which {@link #mayChange} must hold. */
+    static VirtualHost requireChangeable(Call call) {
+        call.requirePolicymaker();
+        return require(call);
+    }
 }

@@ -45,8 +45,7 @@ public final class ParameterResources {
 
     private static void requireChanger(Call call) {
         if (isShovel(call)) {
-            call.requirePolicymaker();
-            ManagedVhosts.require(call);
+            ManagedVhosts.requireChangeable(call);
         } else {
             call.requireAdministrator();
         }

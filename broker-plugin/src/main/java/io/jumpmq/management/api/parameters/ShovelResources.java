@@ -71,11 +71,15 @@ public final class ShovelResources {
         } else if (!call.path().containsKey("name")) {
             return call.visibleVhost().shovels();
         }
-        Shovel shovel = call.visibleVhost().shovel(call.at("name"));
+        return List.of(named(call, call.visibleVhost()));
+    }
+
+    private static Shovel named(Call call, VirtualHost vhost) {
+        Shovel shovel = vhost.shovel(call.at("name"));
         if (shovel == null) {
             throw HttpError.notFound();
         }
-        return List.of(shovel);
+        return shovel;
     }
 
     private Answer list(Call call) {
@@ -113,9 +117,8 @@ public final class ShovelResources {
 
     /** Deletes a shovel. As in RabbitMQ, deleting a missing one succeeds. */
     private Answer delete(Call call) {
-        call.requireMonitor();
-        ManagedVhosts.require(call);
-        Command deletion = new Command.DeleteShovel(call.visibleVhost().name(), call.at("name"));
+        Command deletion =
+                new Command.DeleteShovel(ManagedVhosts.requireChangeable(call).name(), call.at("name"));
         try {
             call.carryOut(deletion);
         } catch (HttpError e) {
@@ -132,6 +135,7 @@ public final class ShovelResources {
      * shovel yet, because it is then about to start.
      */
     private Answer restart(Call call) {
+        ManagedVhosts.requireChangeable(call);
         List<ScatterGather.Part> parts = restarts.apply(call);
         if (parts.stream().anyMatch(part -> part.document() == null)
                 && parts.stream().noneMatch(part -> Boolean.TRUE.equals(part.document()))) {
@@ -141,8 +145,7 @@ public final class ShovelResources {
     }
 
     private Answer restartOwn(Call call) {
-        Shovel shovel = selected(call).get(0);
-        ManagedVhosts.require(call);
+        Shovel shovel = named(call, ManagedVhosts.requireChangeable(call));
         ShovelWorkers workers = node.broker().shovels();
         boolean isOwn = workers.status(shovel) != null;
         workers.restart(shovel);
@@ -155,10 +158,14 @@ public final class ShovelResources {
         notePausedSources(call, reported.values());
         State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
         Status unreported = new Status(state, NO_NODE, node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
-        return shovels.stream()
-                .map(shovel -> Objects.requireNonNullElseGet(
-                        reported.get(key(shovel.vhost(), shovel.name())), () -> document(shovel, unreported, "")))
-                .toList();
+        List<Map<String, @Nullable Object>> documents = new ArrayList<>();
+        for (Shovel shovel : shovels) {
+            Map<String, @Nullable Object> document = Objects.requireNonNullElseGet(
+                    reported.get(key(shovel.vhost(), shovel.name())), () -> document(shovel, unreported, ""));
+            document.put("permitted", ManagedVhosts.mayChange(call, shovel.vhost()));
+            documents.add(document);
+        }
+        return documents;
     }
 
     /** The documents that the nodes have reported, one for each shovel. */

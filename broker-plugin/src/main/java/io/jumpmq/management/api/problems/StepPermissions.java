@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.Needs;
 import io.jumpmq.management.api.status.Problem;
+import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.security.Permission.Operation;
 import java.util.LinkedHashMap;
@@ -28,6 +29,8 @@ final class StepPermissions {
         String missing = needs == null ? "" : missing(Needs.of(Listing.map(needs)), row, call);
         if (NodeProblems.CLUSTER_STATUS.equals(row.get("command")) && !call.isMonitor()) {
             missing = "the tag monitoring";
+        } else if (ProblemKind.SHOVEL_STOPPED.text().equals(row.get("kind")) && !call.isPolicymaker()) {
+            missing = missing.isEmpty() ? "the tag policymaker" : "the tag policymaker and " + missing;
         }
         if (row.containsKey(Problem.SKIP)
                 && !missing(Needs.CHANGE_QUEUE, row, call).isEmpty()) {
