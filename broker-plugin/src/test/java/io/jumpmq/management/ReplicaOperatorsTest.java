@@ -427,6 +427,16 @@ class ReplicaOperatorsTest {
         }
 
         @Test
+        @Order(1)
+        void healthChecksHideTheQueuesOfOtherVirtualHosts() {
+            api.put("users/stranger", "{\"password\":\"p\",\"tags\":\"management\"}")
+                    .expect(201);
+            Api stranger = api.as("stranger", "p");
+            assertThat(stranger.get(CRITICAL).expect(503).json().path("queues")).isEmpty();
+            stranger.get(LEADERS + "/all-vhosts/pattern/one").expect(200);
+        }
+
+        @Test
         @Order(2)
         void forgetSaysWhichQueuesAreLostAndWhichOnlyLoseAReplica() {
             await().untilAsserted(() -> assertThat(fail(1, "cluster forget n3"))

@@ -510,10 +510,9 @@ public final class RingReport {
                         "NODES ROUTE KEYS DIFFERENTLY: they have applied the same changes, and have different rings:\n";
                 });
         for (Agreement.Node node : agreement.nodes()) {
-            String ring = node.digest() == null
-                    ? "no answer"
-                    : "epoch " + node.epoch() + ", digest " + node.digest() + ", applied up to " + node.appliedIndex();
-            text.append("  " + node.name() + ": " + ring + "\n");
+            String ring = node.digest() == null ? "no answer" : "epoch " + node.epoch() + ", digest " + node.digest();
+            String applied = node.appliedIndex() == null ? "" : ", applied up to " + node.appliedIndex();
+            text.append("  " + node.name() + ": " + ring + applied + "\n");
         }
         return text.toString();
     }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -77,31 +78,56 @@ final class Histories {
      * @param names the names of the numbers that were passed to {@link #add}, in the same order
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, @Nullable SampleRange range) {
-        Changes changes = range == null ? null : all.get(key);
-        if (range == null || changes == null) {
+        describeSum(document, List.of(key), names, range);
+    }
+
+    /** As {@link #describe}, for the sums of several objects' numbers. An object adds nothing before its first sample. */
+    void describeSum(
+            Map<String, @Nullable Object> document, List<?> keys, List<String> names, @Nullable SampleRange range) {
+        if (range == null) {
             return;
         }
-        synchronized (changes) {
-            boolean isFine = range.ageMillis() <= FINE_AGE_MILLIS;
-            long step = Math.max(range.stepMillis(), isFine ? FINE_MILLIS : COARSE_MILLIS);
-            long newest = lastMillis;
-            long last = isFine ? newest : Math.max(changes.firstMillis(), newest - newest % COARSE_MILLIS);
-            long first = Math.max(changes.firstMillis(), last - Math.min(range.ageMillis(), COARSE_AGE_MILLIS));
-            int count = (int) ((last - first) / step) + 1;
-            if (!range.hasRoomFor(count * names.size())) {
-                return;
+        List<Changes> parts =
+                keys.stream().map(all::get).filter(Objects::nonNull).toList();
+        if (parts.isEmpty()) {
+            return;
+        }
+        long oldest = parts.stream().mapToLong(Histories::firstMillis).min().orElseThrow();
+        boolean isFine = range.ageMillis() <= FINE_AGE_MILLIS;
+        long step = Math.max(range.stepMillis(), isFine ? FINE_MILLIS : COARSE_MILLIS);
+        long newest = lastMillis;
+        long last = isFine ? newest : Math.max(oldest, newest - newest % COARSE_MILLIS);
+        long first = Math.max(oldest, last - Math.min(range.ageMillis(), COARSE_AGE_MILLIS));
+        int count = (int) ((last - first) / step) + 1;
+        if (!range.hasRoomFor(count * names.size())) {
+            return;
+        }
+        for (int number = 0; number < names.size(); number++) {
+            List<Map<String, Long>> samples = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                long at = last - i * step;
+                Map<String, Long> sample = new LinkedHashMap<>();
+                sample.put("sample", sumAt(parts, at, number));
+                sample.put("timestamp", at);
+                samples.add(sample);
             }
-            for (int number = 0; number < names.size(); number++) {
-                List<Map<String, Long>> samples = new ArrayList<>(count);
-                for (int i = 0; i < count; i++) {
-                    long at = last - i * step;
-                    Map<String, Long> sample = new LinkedHashMap<>();
-                    sample.put("sample", changes.valueAt(at, number));
-                    sample.put("timestamp", at);
-                    samples.add(sample);
-                }
-                History.describe(document, names.get(number), samples);
+            History.describe(document, names.get(number), samples);
+        }
+    }
+
+    private static long firstMillis(Changes changes) {
+        synchronized (changes) {
+            return changes.firstMillis();
+        }
+    }
+
+    private static long sumAt(List<Changes> parts, long atMillis, int number) {
+        long sum = 0;
+        for (Changes changes : parts) {
+            synchronized (changes) {
+                sum += atMillis < changes.firstMillis() ? 0 : changes.valueAt(atMillis, number);
             }
         }
+        return sum;
     }
 }

@@ -123,9 +123,18 @@ final class Rates {
      * @param key the key that was passed to {@link Sample#add}; {@code values} must have the same order as there
      */
     void describe(Map<String, @Nullable Object> document, Object key, List<String> names, long... values) {
-        for (int i = 0; i < values.length; i++) {
-            document.put(names.get(i), values[i]);
-            document.put(names.get(i) + "_details", Map.of("rate", rounded(of(key, i))));
+        describeSum(document, List.of(key), names, values);
+    }
+
+    /** As {@link #describe}, for the sums of several objects' numbers. */
+    void describeSum(Map<String, @Nullable Object> document, List<?> keys, List<String> names, long... sums) {
+        for (int i = 0; i < sums.length; i++) {
+            double rate = 0;
+            for (Object key : keys) {
+                rate += of(key, i);
+            }
+            document.put(names.get(i), sums[i]);
+            document.put(names.get(i) + "_details", Map.of("rate", rounded(rate)));
         }
     }
 

@@ -18,6 +18,7 @@ import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.DeliveryInfo;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -271,9 +272,9 @@ public final class Statistics {
         return new long[] {store.messages().read(), NodeStats.written(store)};
     }
 
-    private long[] nodeDepths() {
+    private long[] depths(Collection<VirtualHost> vhosts) {
         long[] depth = new long[DEPTHS.size()];
-        node.broker().catalog().vhosts().forEach(vhost -> add(depth, depths(vhost)));
+        vhosts.forEach(vhost -> add(depth, depths(vhost)));
         return depth;
     }
 
@@ -309,9 +310,31 @@ public final class Statistics {
 
     public Map<String, @Nullable Object> describeDepths(Call call) {
         Map<String, @Nullable Object> totals = new LinkedHashMap<>();
-        rates.describe(totals, Of.DEPTHS, DEPTHS, nodeDepths());
+        rates.describe(totals, Of.DEPTHS, DEPTHS, depths(node.broker().catalog().vhosts()));
         depths.describe(totals, DEPTHS, call.query("lengths_age"), call.query("lengths_incr"));
         return totals;
+    }
+
+    /** The message counters of these virtual hosts, added up. */
+    public Map<String, @Nullable Object> describeMessagesIn(List<VirtualHost> vhosts, SampleRanges ranges) {
+        long[] sums = new long[MESSAGES.size()];
+        vhosts.forEach(vhost -> add(sums, messages(vhost)));
+        return describeSum(vhosts.stream().map(VirtualHost::counters).toList(), MESSAGES, ranges.messages(), sums);
+    }
+
+    /** The queue depths of these virtual hosts, added up. */
+    public Map<String, @Nullable Object> describeDepthsIn(List<VirtualHost> vhosts, SampleRanges ranges) {
+        List<Key> keys =
+                vhosts.stream().map(vhost -> new Key(vhost.name(), Of.DEPTHS)).toList();
+        return describeSum(keys, DEPTHS, ranges.lengths(), depths(vhosts));
+    }
+
+    private Map<String, @Nullable Object> describeSum(
+            List<?> keys, List<String> names, @Nullable SampleRange range, long... sums) {
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        rates.describeSum(document, keys, names, sums);
+        histories.describeSum(document, keys, names, range);
+        return document;
     }
 
     public Map<String, @Nullable Object> describeChurn() {
@@ -322,11 +345,9 @@ public final class Statistics {
 
     /** Adds a virtual host's queue depths and traffic. */
     public void describe(Map<String, @Nullable Object> document, VirtualHost vhost, SampleRanges ranges) {
-        describe(document, new Key(vhost.name(), Of.DEPTHS), DEPTHS, ranges.lengths(), depths(vhost));
+        document.putAll(describeDepthsIn(List.of(vhost), ranges));
         describe(document, new Key(vhost.counters(), Of.OCTETS), OCTETS, ranges.octets(), octets(vhost));
-        Map<String, @Nullable Object> stats = new LinkedHashMap<>();
-        describe(stats, vhost.counters(), MESSAGES, ranges.messages(), messages(vhost));
-        document.put("message_stats", stats);
+        document.put("message_stats", describeMessagesIn(List.of(vhost), ranges));
     }
 
     public void describe(

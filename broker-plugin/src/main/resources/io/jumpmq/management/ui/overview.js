@@ -31,6 +31,9 @@ const TOTALS = [
 ];
 
 function churnTable(churn) {
+    if (!churn) {
+        return h("p", { class: "empty" }, "Viewing churn requires the “monitoring” tag.");
+    }
     const figure = counter => [count(churn[counter]), h("small", null, ` (${rate(churn[`${counter}_details`]?.rate)})`)];
     const columns = [
         { title: "Objects", cell: ([name]) => name },

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The health checks of the catalog's quorum and of quorum queues. They check all queues, but name only those that the
- * user may see.
+ * The health checks of the catalog's quorum and of quorum queues. They name only the queues that the user may see.
+ * The check of whether this node may stop considers all queues, because stopping it affects them all.
  */
 public final class QuorumChecks {
     private static final String LEADERS = "/health/checks/quorum-queues-without-elected-leaders";
@@ -79,9 +79,7 @@ public final class QuorumChecks {
         ReplicaHealth health = new ReplicaHealth(node);
         Predicate<String> names = QueueSelection.matcher(call.path().getOrDefault("pattern", ""));
         List<QueueRecord> queues = QueueSelection.quorumQueues(
-                call.path().containsKey("vhost")
-                        ? List.of(call.visibleVhost())
-                        : node.broker().catalog().vhosts(),
+                call.path().containsKey("vhost") ? List.of(call.visibleVhost()) : call.visibleVhosts(),
                 queue -> health.isDown(queue) && names.test(queue.name()));
         return queues.isEmpty()
                 ? Answer.of(HealthResources.ok())

@@ -124,7 +124,8 @@ public final class ConnectionResources {
     }
 
     public static boolean maySee(Call call, ConnectionInfo connection) {
-        return call.isMonitor() || connection.user().equals(call.user().name());
+        return call.isMonitor()
+                || (connection.user().equals(call.user().name()) && call.user().mayEnter(connection.vhost()));
     }
 
     private Answer connections(Call call, Predicate<ConnectionInfo> which) {

@@ -65,7 +65,7 @@ public final class HealthResources {
                 // This check always passes: a node serves these routes only after it has loaded its catalog.
                 .check("/health/checks/metadata-store/initialized", call -> Answer.of(ok()))
                 .check("/health/checks/metadata-store/initialized/with-data", call -> catalogHasData())
-                .check("/health/checks/damaged-messages", call -> damagedMessages())
+                .check("/health/checks/damaged-messages", this::damagedMessages)
                 .check("/health/checks/port-listener/{port}", this::port)
                 .check("/health/checks/protocol-listener/{protocol}", this::protocol)
                 .check("/healthchecks/node", call -> alarms(ofThisNode()))
@@ -151,14 +151,17 @@ public final class HealthResources {
         return Answer.unhealthy(map);
     }
 
-    /** Fails if a stored message is damaged. RabbitMQ has no such check. */
-    private Answer damagedMessages() {
+    /**
+     * Fails if a message on this node's disk is damaged, but lists only the messages that the user may see. RabbitMQ has
+     * no such check.
+     */
+    private Answer damagedMessages(Call call) {
         List<DamagedMessage> damaged = node.broker().store().damaged();
         if (damaged.isEmpty()) {
             return Answer.of(ok());
         }
         Map<Long, QueueRecord> queues = new HashMap<>();
-        for (VirtualHost vhost : node.broker().catalog().vhosts()) {
+        for (VirtualHost vhost : call.visibleVhosts()) {
             for (QueueRecord queue : vhost.queues()) {
                 ReplicaHealth.replicas(queue).replicas().forEach(replica -> queues.put(replica.storeId(), queue));
             }
@@ -166,12 +169,12 @@ public final class HealthResources {
         Map<String, Object> map =
                 failed("Damaged messages cannot be read or delivered; they stay on disk until their queue is"
                         + " purged or deleted");
-        map.put("count", node.broker().store().figures().damagedMessages());
-        map.put(
-                "messages",
-                damaged.stream()
-                        .map(message -> describe(message, queues.get(message.queue())))
-                        .toList());
+        List<Map<String, Object>> listed = damaged.stream()
+                .filter(message -> call.isMonitor() || queues.containsKey(message.queue()))
+                .map(message -> describe(message, queues.get(message.queue())))
+                .toList();
+        map.put("count", call.isMonitor() ? node.broker().store().figures().damagedMessages() : listed.size());
+        map.put("messages", listed);
         return Answer.unhealthy(map);
     }
 

@@ -19,6 +19,7 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.StuckQueue;
 import io.jumpmq.management.stats.NodeStats;
 import io.jumpmq.management.stats.ProcessStats;
+import io.jumpmq.management.stats.SampleRanges;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.NodeCounters;
@@ -136,7 +137,7 @@ public final class OverviewResources {
                 Map<String, @Nullable Object> other = Listing.map(part.document());
                 for (String counted :
                         List.of("message_stats", "churn_rates", "queue_totals", "object_totals", "message_drops")) {
-                    whole.put(counted, ClusterTotals.of(whole.get(counted), other.get(counted)));
+                    whole.compute(counted, (unused, sum) -> ClusterTotals.of(sum, other.get(counted)));
                 }
                 boolean isNode = node.broker()
                                 .catalog()
@@ -195,9 +196,7 @@ public final class OverviewResources {
         map.put("is_op_policy_updating_enabled", true);
         map.put("disable_stats", false);
         map.put("enable_queue_totals", true);
-        map.put("message_stats", statistics.describeNode(call));
-        map.put("churn_rates", statistics.describeChurn());
-        map.put("queue_totals", statistics.describeDepths(call));
+        addTraffic(map, call);
         map.put("object_totals", objects(call));
         map.put("statistics_db_event_queue", 0);
         map.put("node", node.name());
@@ -209,6 +208,23 @@ public final class OverviewResources {
             map.put("contexts", contexts());
         }
         return Listing.of(call, map);
+    }
+
+    /**
+     * Adds the whole node's statistics for a monitoring user, and otherwise those of the user's virtual hosts. Churn and
+     * disk activity are counted only for the whole node.
+     */
+    private void addTraffic(Map<String, @Nullable Object> map, Call call) {
+        if (call.isMonitor()) {
+            map.put("message_stats", statistics.describeNode(call));
+            map.put("churn_rates", statistics.describeChurn());
+            map.put("queue_totals", statistics.describeDepths(call));
+        } else {
+            List<VirtualHost> vhosts = call.visibleVhosts();
+            SampleRanges ranges = SampleRanges.of(call);
+            map.put("message_stats", statistics.describeMessagesIn(vhosts, ranges));
+            map.put("queue_totals", statistics.describeDepthsIn(vhosts, ranges));
+        }
     }
 
     private void addVersions(Map<String, @Nullable Object> map) {

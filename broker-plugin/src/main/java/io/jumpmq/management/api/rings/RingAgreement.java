@@ -3,6 +3,7 @@ package io.jumpmq.management.api.rings;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.rings.document.Agreement;
 import io.jumpmq.management.api.rings.document.RingHead;
+import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.Inline;
 import io.jumpmq.management.http.Json;
 import java.util.HashMap;
@@ -37,9 +38,18 @@ final class RingAgreement {
 
     private RingAgreement() {}
 
-    static Agreement of(List<ScatterGather.Part> parts) {
+    /** Only a monitoring user sees the applied indexes, because they count the changes of all virtual hosts. */
+    static Agreement of(Call call, List<ScatterGather.Part> parts) {
         List<Agreement.Node> nodes = parts.stream().map(RingAgreement::node).toList();
-        return new Agreement(verdict(nodes).text(), nodes);
+        return new Agreement(
+                verdict(nodes).text(),
+                call.isMonitor()
+                        ? nodes
+                        : nodes.stream().map(RingAgreement::withoutIndex).toList());
+    }
+
+    private static Agreement.Node withoutIndex(Agreement.Node node) {
+        return new Agreement.Node(node.name(), node.epoch(), node.digest(), null);
     }
 
     private static Agreement.Node node(ScatterGather.Part part) {

@@ -93,7 +93,7 @@ public final class RingResources {
                 .putLarge(ring, RingResources::requireChangeable, this::restore)
                 .get(ring + "/nodes", call -> {
                     router(call);
-                    return Answer.of(JsonRecords.write(RingAgreement.of(views.apply(call))));
+                    return Answer.of(JsonRecords.write(RingAgreement.of(call, views.apply(call))));
                 })
                 .get(ring + "/locate", this::locate)
                 .askLarge(ring + "/preview", Call::visibleVhost, this::preview)
@@ -443,7 +443,8 @@ public final class RingResources {
             call.awaitAll();
         }
         return Answer.of(JsonRecords.write(new ChangeDocument.Applied(
-                status.change(call, change, pauses.survey(call)), RingAgreement.of(views.apply(call.withoutBody())))));
+                status.change(call, change, pauses.survey(call)),
+                RingAgreement.of(call, views.apply(call.withoutBody())))));
     }
 
     /**
