@@ -2,6 +2,7 @@
 # This file has never been run: the project's CI runs only single containers. It needs the image "jumpmq".
 #
 #   export JUMPMQ_CLUSTER_SECRET=$(openssl rand -hex 32)
+#   export RABBITMQ_DEFAULT_PASS=$(openssl rand -hex 16)    # the password of guest
 #   docker compose up --detach --wait
 #   docker compose exec node1 jumpmq cluster status
 name: jumpmq
@@ -14,6 +15,7 @@ x-node: &node
   stop_grace_period: 2m
   environment:
     JUMPMQ_CLUSTER_SECRET: ${JUMPMQ_CLUSTER_SECRET:?set it to a long random secret}
+    RABBITMQ_DEFAULT_PASS: ${RABBITMQ_DEFAULT_PASS:?set it to the password of guest}
   command:
     - --set=cluster_formation.classic_config.nodes.1=jumpmq@node1
     - --set=cluster_formation.classic_config.nodes.2=jumpmq@node2

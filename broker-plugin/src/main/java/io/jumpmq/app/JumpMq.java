@@ -154,7 +154,7 @@ public final class JumpMq implements AutoCloseable {
     public static final class Builder {
         List<Protocol> protocols = List.of(new Amqp091(), new Amqp10());
         int port = DEFAULT_PORT;
-        String host = "0.0.0.0";
+        String host = "127.0.0.1";
         final List<Listener> more = new ArrayList<>();
         int threads = LoopCount.of(
                 Runtime.getRuntime().availableProcessors(), Runtime.getRuntime().maxMemory());
@@ -220,7 +220,7 @@ public final class JumpMq implements AutoCloseable {
         }
 
         /**
-         * Sets the address on which the AMQP port of {@link #port(int)} listens; the default is all addresses. Other
+         * Sets the address on which the AMQP port of {@link #port(int)} listens; the default is 127.0.0.1, and 0.0.0.0 means all addresses. Other
          * listeners have their own addresses.
          */
         public Builder host(String newHost) {
@@ -545,6 +545,8 @@ public final class JumpMq implements AutoCloseable {
          * imported definitions have users: an operator who imports users does not expect guest too, and its well-known
          * password would be a security hole. The virtual host is left out only if the definitions have both users and
          * virtual hosts, because the default users get their permissions in it.
+         *
+         * @throws IllegalArgumentException if the default user would get a password that the operator has not chosen
          */
         List<Command> firstCommands() {
             Set<String> brought = new HashSet<>();
@@ -555,6 +557,10 @@ public final class JumpMq implements AutoCloseable {
                 commands.add(new Command.CreateVhost(vhost, "Default virtual host", Set.of(), defaultQueueType));
             }
             if (needsUsers) {
+                if (settings.lacksDefaultPassword()) {
+                    throw new IllegalArgumentException(
+                            "default_user is set and default_pass is not: set default_pass, or RABBITMQ_DEFAULT_PASS, to the password of the first user");
+                }
                 users.values().forEach(user -> {
                     commands.add(user);
                     commands.add(new Command.SetPermission(vhost, user.name(), permission));

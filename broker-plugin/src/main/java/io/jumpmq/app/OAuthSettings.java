@@ -64,13 +64,6 @@ final class OAuthSettings {
     }
 
     private ResourceServer server(String id, Settings own) {
-        if (!source(own, OAuthOptions.REQUIRE_EXPIRY).isSet(OAuthOptions.REQUIRE_EXPIRY)) {
-            LOG.warn(
-                    "A token for '{}' without an expiry (exp) is valid forever. Set {} = true to refuse such tokens, "
-                            + "or false to silence this warning",
-                    id,
-                    OAuthOptions.REQUIRE_EXPIRY.key());
-        }
         return new ResourceServer(
                 id,
                 inherited(own, OAuthOptions.TYPE).orElse(null),

@@ -356,7 +356,7 @@ final class ServerCommand implements Callable<Integer> {
         return new HttpPaths(settings.get(Options.MANAGEMENT_PATH), settings.get(Options.PROMETHEUS_PATH));
     }
 
-    private static Set<String> loopbackUsers(Settings settings) {
+    static Set<String> loopbackUsers(Settings settings) {
         Set<String> users = new HashSet<>();
         if (settings.find(Options.NO_LOOPBACK_USERS).isEmpty()) {
             users.add(GUEST);

@@ -19,7 +19,7 @@ public final class OAuthOptions {
             new Option<>(PREFIX + "verify_aud", Kind.truth(), true, "Whether a token's audience is checked.");
 
     public static final Option<Boolean> REQUIRE_EXPIRY = new Option<>(
-            PREFIX + "require_exp", Kind.truth(), false, "Whether tokens without an expiry (exp) are refused.");
+            PREFIX + "require_exp", Kind.truth(), true, "Whether tokens without an expiry (exp) are refused.");
 
     public static final Option<String> TYPE = text(
             "resource_server_type", "a name", null, "The type of the authorization_details entries that grant access.");

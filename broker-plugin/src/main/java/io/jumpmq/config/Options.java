@@ -54,8 +54,11 @@ public final class Options {
     public static final Option<String> DEFAULT_USER = new Option<>(
             "default_user", Kind.text("a name"), "guest", "The user created when a broker starts for the first time.");
 
-    public static final Option<String> DEFAULT_PASSWORD =
-            new Option<>("default_pass", Kind.text("a password"), "guest", "The password of default_user.");
+    public static final Option<String> DEFAULT_PASSWORD = new Option<>(
+            "default_pass",
+            Kind.text("a password"),
+            "guest",
+            "The password of default_user. A new broker requires it unless that user is guest.");
 
     public static final Option<String> DEFAULT_VHOST = new Option<>(
             "default_vhost",

@@ -188,17 +188,20 @@ public final class Settings {
                     .forEach((option, members) -> values.putIfAbsent(option, new LinkedHashMap<>(members)));
 
             new AccessRestrictions(settings, entries, problems).check();
-            warnAboutPasswords();
+            if (settings.lacksDefaultPassword()) {
+                problems.note(
+                        "default_user is set and default_pass is not, so a new node starts only if it loads definitions with users");
+            }
             return settings;
         }
+    }
 
-        private void warnAboutPasswords() {
-            if (values.containsKey(Options.DEFAULT_USER) && !values.containsKey(Options.DEFAULT_PASSWORD)) {
-                problems.warning(
-                        "default_user is set and default_pass is not: on a new broker, that user gets the well-known password"
-                                + " '" + Options.DEFAULT_PASSWORD.initial() + "'. Set default_pass");
-            }
-        }
+    /**
+     * Whether the default user is not guest, but has guest's well-known password for lack of its own. Unlike guest, that
+     * user could log in from any address.
+     */
+    public boolean lacksDefaultPassword() {
+        return !get(Options.DEFAULT_USER).equals(Options.DEFAULT_USER.initial()) && !isSet(Options.DEFAULT_PASSWORD);
     }
 
     /** The errors that make these settings unusable, one per entry. */

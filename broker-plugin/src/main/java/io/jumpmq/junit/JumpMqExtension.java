@@ -91,7 +91,7 @@ public final class JumpMqExtension implements BeforeAllCallback, ParameterResolv
     }
 
     private Running start() {
-        JumpMq.Builder builder = JumpMq.builder().host("127.0.0.1").port(0);
+        JumpMq.Builder builder = JumpMq.builder().port(0);
         configuration.accept(builder);
         current = new Running(builder.start());
         return current;

@@ -29,6 +29,10 @@ final class Logins {
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
 
+    /** The headers with which proxies mark a request that they forward. */
+    private static final List<String> FORWARDING =
+            List.of("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP");
+
     /** A user needs one of these tags to use the API. */
     private static final Set<String> TAGS = Set.of(User.ADMINISTRATOR, "management", "monitoring", "policymaker");
 
@@ -68,7 +72,7 @@ final class Logins {
             }
             return CompletableFuture.completedFuture(Authenticator.Outcome.of(LOCAL));
         }
-        Peer peer = Peer.at(exchange.getSourceAddress().getAddress());
+        Peer peer = peer(exchange);
         if (header != null && header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             return authenticator.authenticate(
                     Mechanism.PLAIN, plain(header.substring(BASIC.length()).strip()), peer);
@@ -78,6 +82,14 @@ final class Logins {
                     header.substring(BEARER.length()).strip().getBytes(UTF_8), peer);
         }
         throw refused();
+    }
+
+    /** Any client can send a forwarding header, so the address in it is not used. */
+    private static Peer peer(HttpServerExchange exchange) {
+        InetAddress address = exchange.getSourceAddress().getAddress();
+        return FORWARDING.stream().anyMatch(exchange.getRequestHeaders()::contains)
+                ? Peer.behind(address)
+                : Peer.at(address);
     }
 
     /**

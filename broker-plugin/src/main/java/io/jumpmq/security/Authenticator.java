@@ -163,8 +163,11 @@ public final class Authenticator {
 
     private Outcome admitted(Principal user, Peer peer) {
         if (loopbackUsers.contains(user.name()) && !peer.isLocal()) {
-            return Outcome.refused("user '" + user.name() + "' can only connect via localhost, not from "
-                    + peer.address().getHostAddress() + " (see loopback_users)");
+            String way = peer.address().isLoopbackAddress()
+                    ? "through a proxy"
+                    : "from " + peer.address().getHostAddress();
+            return Outcome.refused(
+                    "user '" + user.name() + "' can only connect via localhost, not " + way + " (see loopback_users)");
         }
         return Outcome.of(user);
     }

@@ -27,16 +27,26 @@ public interface Peer {
 
     /** A client without TLS, or one whose certificate is not used. */
     static Peer at(InetAddress address) {
-        return of(address, address);
+        return of(address, address, address.isLoopbackAddress());
+    }
+
+    /** A client behind the proxy at this address. It may be anywhere, even if the proxy is local. */
+    static Peer behind(InetAddress proxy) {
+        return of(proxy, proxy, false);
     }
 
     /** A part of this broker that logs in. Its failed logins count for {@code origin}, and not for this machine. */
     static Peer internal(Object origin) {
-        return of(InetAddress.getLoopbackAddress(), origin);
+        return of(InetAddress.getLoopbackAddress(), origin, true);
     }
 
-    private static Peer of(InetAddress address, Object origin) {
+    private static Peer of(InetAddress address, Object origin, boolean isLocal) {
         return new Peer() {
+            @Override
+            public boolean isLocal() {
+                return isLocal;
+            }
+
             @Override
             public Object origin() {
                 return origin;

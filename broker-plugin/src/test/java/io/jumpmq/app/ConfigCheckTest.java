@@ -147,14 +147,12 @@ class ConfigCheckTest {
                         "'CN=pinned' is self-signed: have a CA issue it, or set partial_chain = true",
                         "Set management.ssl.partial_chain = true",
                         "'CN=expired' is valid only from",
-                        "Set auth_oauth2.require_exp = true",
                         "auth_oauth2.additional_scopes_key lists it")
-                .endsWith("0 errors, 5 warnings\n");
+                .endsWith("0 errors, 4 warnings\n");
         String explicit = """
             management.ssl.cacertfile = HERE/rootless.crt
             management.ssl.partial_chain = true
             management.ssl.fail_if_no_peer_cert = false
-            auth_oauth2.require_exp = false
             """;
         assertThat(check(settings + explicit).out()).endsWith("0 errors, 0 warnings\n");
     }

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -113,7 +114,15 @@ final class TestIssuer implements AutoCloseable {
 
     /** Valid claims for the user Ada, overridden by pairs of name and value. */
     Payload claims(Object... pairs) {
-        Map<String, Object> claims = new HashMap<>(Map.of("iss", url(), "aud", "mq", "sub", "ada"));
+        Map<String, Object> claims = new HashMap<>(Map.of(
+                "iss",
+                url(),
+                "aud",
+                "mq",
+                "sub",
+                "ada",
+                "exp",
+                Instant.parse("2200-01-01T00:00:00Z").getEpochSecond()));
         for (int i = 0; i < pairs.length; i += 2) {
             claims.put((String) pairs[i], pairs[i + 1]);
         }

@@ -114,8 +114,9 @@ class TokenVerificationTest {
         assertRefused(issuer.token("nbf", nowSeconds + 61), "not valid before");
         assertRefused(issuer.token("sub", "a\nb"), "control characters");
         assertRefused(issuer.token("padding", "x".repeat(Token.MAX_BYTES)), "not a JWT of at most");
-        configure("require_exp = true");
-        assertRefused(issuer.token(), "no expiry");
+        assertRefused(issuer.token("exp", null), "no expiry");
+        configure("require_exp = false");
+        granted(issuer.token("exp", null));
     }
 
     @Test

@@ -66,13 +66,13 @@ class EnvironmentTest {
     }
 
     @Test
-    void settingTheDefaultUserWithoutAPasswordGivesAWarning() {
-        assertThat(read(Map.of("RABBITMQ_DEFAULT_USER", "bob")).warnings())
+    void settingTheDefaultUserWithoutAPasswordGivesANote() {
+        assertThat(read(Map.of("RABBITMQ_DEFAULT_USER", "bob")).notes())
                 .singleElement()
                 .asString()
                 .contains("default_pass is not");
         assertThat(read(Map.of("RABBITMQ_DEFAULT_USER", "bob", "RABBITMQ_DEFAULT_PASS", "pw"))
-                        .warnings())
+                        .notes())
                 .isEmpty();
     }
 
