@@ -5,6 +5,9 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.ASN1TaggedObject;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,12 +73,14 @@ public record CertificateName(Source source, Alternative alternative, int index)
         }
     }
 
-    /** Decodes an otherName, which is an object identifier followed by an explicitly tagged value. */
+    /** The value of an otherName. Of a structured value, this is the first string. */
     private static String otherName(byte[] encoded) {
-        Der value = Der.of(encoded).values().get(1);
-        while (value.isConstructed()) {
-            value = value.values().get(0);
+        ASN1Encodable value = ASN1Sequence.getInstance(encoded).getObjectAt(1);
+        while (value instanceof ASN1TaggedObject || value instanceof ASN1Sequence) {
+            value = value instanceof ASN1TaggedObject tagged
+                    ? tagged.getBaseObject()
+                    : ASN1Sequence.getInstance(value).getObjectAt(0);
         }
-        return value.text();
+        return DistinguishedName.text(value);
     }
 }

@@ -1,11 +1,22 @@
 package io.jumpmq.security;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.BERTags;
+import org.bouncycastle.asn1.x500.AttributeTypeAndValue;
+import org.bouncycastle.asn1.x500.X500Name;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,10 +48,9 @@ public record DistinguishedName(List<List<Attribute>> parts) {
 
     /** One attribute, such as the keyword {@code O} with the value {@code Example}. */
     public record Attribute(String keyword, String value) {
-        private static Attribute of(Der attribute) {
-            List<Der> both = attribute.values();
-            String type = both.get(0).identifier();
-            return new Attribute(KEYWORDS.getOrDefault(type, type), both.get(1).text());
+        private static Attribute of(AttributeTypeAndValue attribute) {
+            String type = attribute.getType().getId();
+            return new Attribute(KEYWORDS.getOrDefault(type, type), text(attribute.getValue()));
         }
 
         @Override
@@ -50,9 +60,29 @@ public record DistinguishedName(List<List<Attribute>> parts) {
     }
 
     public static DistinguishedName of(X500Principal name) {
-        return new DistinguishedName(Der.of(name.getEncoded()).values().stream()
-                .map(part -> part.values().stream().map(Attribute::of).toList())
+        return new DistinguishedName(Stream.of(
+                        X500Name.getInstance(name.getEncoded()).getRDNs())
+                .map(part ->
+                        Stream.of(part.getTypesAndValues()).map(Attribute::of).toList())
                 .toList());
+    }
+
+    /** The content of an ASN.1 value as text. Bouncy Castle's own decoding would refuse some values that certificates have. */
+    static String text(ASN1Encodable value) {
+        byte[] encoded;
+        try {
+            encoded = value.toASN1Primitive().getEncoded();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Charset charset = switch (encoded[0]) {
+            case BERTags.UTF8_STRING -> UTF_8;
+            case BERTags.BMP_STRING -> UTF_16BE;
+            case BERTags.UNIVERSAL_STRING -> Charset.forName("UTF-32BE");
+            default -> ISO_8859_1;
+        };
+        encoded[0] = BERTags.OCTET_STRING;
+        return new String(ASN1OctetString.getInstance(encoded).getOctets(), charset);
     }
 
     /** The common name, or null if there is none. Several common names are joined by commas. */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.StringReader;
+import java.io.StringWriter;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.openssl.PEMEncryptedKeyPair;
@@ -14,15 +15,24 @@ import org.bouncycastle.openssl.bc.BcPEMDecryptorProvider;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcePKCSPBEInputDecryptorProviderBuilder;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemWriter;
 
-/** Converts the private key formats that Java cannot read. Only this class loads Bouncy Castle. */
+/** Converts private keys to PKCS #8, the only format that Java reads. */
 final class KeyFormats {
     private KeyFormats() {}
 
-    /** The unencrypted PKCS #8 form of a PEM block in PKCS #1, SEC 1 or encrypted PKCS #8 format. */
-    static byte[] toPkcs8(String block, String password) throws IOException {
+    /** The unencrypted PKCS #8 form of a PEM block in PKCS #1, SEC 1 or PKCS #8 format. */
+    static byte[] toPkcs8(PemObject block, String password) throws IOException {
+        if (block.getType().equals(PEMParser.TYPE_PRIVATE_KEY)) {
+            return block.getContent();
+        }
+        StringWriter text = new StringWriter();
+        try (PemWriter writer = new PemWriter(text)) {
+            writer.writeObject(block);
+        }
         Object key;
-        try (PEMParser parser = new PEMParser(new StringReader(block))) {
+        try (PEMParser parser = new PEMParser(new StringReader(text.toString()))) {
             key = parser.readObject();
         } catch (RuntimeException e) {
             throw new IOException("its PEM block is damaged", e);

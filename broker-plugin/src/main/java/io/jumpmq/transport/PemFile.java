@@ -1,11 +1,10 @@
 package io.jumpmq.transport;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.jumpmq.text.TextException;
 import io.jumpmq.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -17,30 +16,21 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.Set;
+import org.bouncycastle.util.encoders.DecoderException;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
 import org.jspecify.annotations.Nullable;
 
 /** The text of a PEM file. Text between its blocks is ignored. Every error names the file. */
 record PemFile(Path path, String text) {
-    private static final Pattern CERTIFICATE =
-            Pattern.compile("-----BEGIN (?:X509 )?CERTIFICATE-----[^-]+-----END (?:X509 )?CERTIFICATE-----");
-    private static final Pattern CERTIFICATE_START = Pattern.compile("(?m)^-----BEGIN (?:X509 )?CERTIFICATE-----");
-    private static final Pattern PRIVATE_KEY =
-            Pattern.compile("(?s)-----BEGIN (?<kind>(?:RSA |EC |DSA |ENCRYPTED )?)PRIVATE KEY-----(?<body>.+?)"
-                    + "-----END \\k<kind>PRIVATE KEY-----");
+    private static final Set<String> CERTIFICATE_TYPES = Set.of("CERTIFICATE", "X509 CERTIFICATE");
 
     /** Reads a file. Bytes that are not UTF-8 are allowed in the comments around the blocks. */
     static PemFile read(Path path) throws FileSystemException {
         try {
-            return new PemFile(
-                    path,
-                    TextFile.read(path).lines().stream()
-                            .map(line -> line.text().strip())
-                            .collect(Collectors.joining("\n")));
+            return new PemFile(path, TextFile.read(path).lenientText());
         } catch (TextException e) {
             throw unusable(path, String.valueOf(e.getMessage()), e);
         } catch (NoSuchFileException e) {
@@ -56,24 +46,36 @@ record PemFile(Path path, String text) {
         return exception;
     }
 
+    private List<PemObject> blocks() throws FileSystemException {
+        List<PemObject> blocks = new ArrayList<>();
+        // The reader would skip a marker that does not begin its line, as in indented or carelessly joined files.
+        try (PemReader reader = new PemReader(
+                new StringReader(text.replace("-----BEGIN ", "\n-----BEGIN ").replace("-----END ", "\n-----END ")))) {
+            for (PemObject block = reader.readPemObject(); block != null; block = reader.readPemObject()) {
+                blocks.add(block);
+            }
+        } catch (IOException | DecoderException e) {
+            throw unusable(path, "a PEM block in the file is truncated or damaged", e);
+        }
+        return blocks;
+    }
+
     /** The certificates in file order; there is at least one. */
     List<X509Certificate> certificates() throws FileSystemException {
         List<X509Certificate> certificates = new ArrayList<>();
-        Matcher block = CERTIFICATE.matcher(text);
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
-            while (block.find()) {
-                certificates.add((X509Certificate) factory.generateCertificate(
-                        new ByteArrayInputStream(block.group().getBytes(US_ASCII))));
+            for (PemObject block : blocks()) {
+                if (CERTIFICATE_TYPES.contains(block.getType())) {
+                    certificates.add((X509Certificate)
+                            factory.generateCertificate(new ByteArrayInputStream(block.getContent())));
+                }
             }
         } catch (CertificateException e) {
             throw unusable(path, "cannot parse a certificate in the file: " + e.getMessage(), e);
         }
         if (certificates.isEmpty()) {
             throw unusable(path, "the file contains no PEM certificate", null);
-        }
-        if (CERTIFICATE_START.matcher(text).results().count() > certificates.size()) {
-            throw unusable(path, "a certificate in the file is truncated", null);
         }
         return List.copyOf(certificates);
     }
@@ -95,18 +97,14 @@ record PemFile(Path path, String text) {
     }
 
     private byte[] pkcs8(String password) throws FileSystemException {
-        Matcher block = PRIVATE_KEY.matcher(text);
-        if (!block.find()) {
-            throw unusable(path, "the file contains no PEM private key", null);
-        }
+        PemObject key = blocks().stream()
+                .filter(block -> block.getType().endsWith("PRIVATE KEY"))
+                .findFirst()
+                .orElseThrow(() -> unusable(path, "the file contains no PEM private key", null));
         try {
-            return block.group("kind").isEmpty()
-                    ? Base64.getMimeDecoder().decode(block.group("body"))
-                    : KeyFormats.toPkcs8(block.group(), password);
-        } catch (IllegalArgumentException | IOException e) {
+            return KeyFormats.toPkcs8(key, password);
+        } catch (IOException e) {
             throw unusable(path, "cannot read the private key: " + e.getMessage(), e);
-        } catch (NoClassDefFoundError e) {
-            throw unusable(path, "this key format needs org.bouncycastle:bcpkix-jdk18on on the class path", e);
         }
     }
 

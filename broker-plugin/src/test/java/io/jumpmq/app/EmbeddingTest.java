@@ -123,7 +123,7 @@ class EmbeddingTest {
                         "amqp-client",
                         "HdrHistogram",
                         "nimbus-jose-jwt",
-                        "bcpkix-jdk18on",
+                        "fastcsv",
                         "netty-tcnative-classes",
                         "netty-tcnative-boringssl-static");
         Openssl openssl = new Openssl(folder);

@@ -233,7 +233,7 @@ class TlsTest {
         refused(server.certificate(), other.key(), null, "does not match the first certificate");
         String whole = Files.readString(other.certificate());
         Path bundle = Files.writeString(directory.resolve("bundle"), whole + "\n" + whole.substring(0, 100));
-        refused(server.certificate(), server.key(), bundle, "a certificate in the file is truncated");
+        refused(server.certificate(), server.key(), bundle, "a PEM block in the file is truncated");
     }
 
     private static void refused(Path certificate, Path key, @Nullable Path authorities, String why) {

@@ -150,7 +150,7 @@ class LayersTest {
         "io.microraft.., io.jumpmq.cluster.. io.jumpmq.store..",
         "io.undertow.., io.jumpmq.management..",
         "org.apache.qpid.., io.jumpmq.session.amqp10.. io.jumpmq.cli.perf..",
-        "org.bouncycastle.., io.jumpmq.transport.."
+        "org.bouncycastle.., io.jumpmq.transport.. io.jumpmq.security.."
     })
     void onlyTheListedPackagesUseALibraryOrProtocol(String used, String users) {
         noClasses()

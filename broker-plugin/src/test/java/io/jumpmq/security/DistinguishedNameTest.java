@@ -2,6 +2,7 @@ package io.jumpmq.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,19 @@ class DistinguishedNameTest {
     @Test
     void nonAsciiCharactersAreWrittenAsEscapedBytes() {
         assertThat(written("CN=J\u00f6rg~")).isEqualTo("CN=J\\C3\\B6rg\\7E");
+    }
+
+    /** The values are a TeletexString, a BMPString and a UniversalString. */
+    @Test
+    void olderStringTypesGiveTheSameName() {
+        assertThat(List.of("CN=#1401f6", "CN=#1e0200f6", "CN=#1c04000000f6"))
+                .map(DistinguishedNameTest::written)
+                .containsOnly("CN=\\C3\\B6");
+    }
+
+    @Test
+    void anInvalidUtf8StringStillGivesAName() {
+        assertThat(written("CN=#0c0261ff")).isEqualTo("CN=a\\EF\\BF\\BD");
     }
 
     @Test

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the private key formats that a TLS listener reads. Loading a key checks it against its certificate with a test
@@ -77,6 +78,20 @@ class KeyFormatsTest {
         assertThat(openssl.file("converted")).content().startsWith("-----BEGIN EC PARAMETERS");
 
         assertThat(load("curve", "").certificates().certificates()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\n\uFEFF", "\nsubject=CN = rsa\n"})
+    void findsEveryBlockOfJoinedFiles(String joint) throws Exception {
+        String text = Files.readString(openssl.file("ec.crt")).strip()
+                + joint
+                + Files.readString(openssl.file("ec.key")).strip()
+                + joint
+                + Files.readString(openssl.file("rsa.crt")).indent(2);
+
+        assertThat(PemFile.read(Files.writeString(directory.resolve("joined"), text))
+                        .certificates())
+                .hasSize(2);
     }
 
     @ParameterizedTest

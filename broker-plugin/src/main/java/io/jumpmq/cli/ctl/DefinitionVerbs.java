@@ -5,7 +5,6 @@ import static java.net.HttpURLConnection.HTTP_ENTITY_TOO_LARGE;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.util.RawValue;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.management.definitions.Definitions;
@@ -59,7 +58,7 @@ final class DefinitionVerbs {
 
     private static void importDefinitions(CtlCommand ctl, List<String> arguments) {
         String file = arguments.isEmpty() ? "-" : arguments.get(0);
-        RawValue definitions = read(ctl, file);
+        byte[] definitions = read(ctl, file);
         ctl.banner("Importing definitions in JSON from " + (file.equals("-") ? "standard input" : "a file") + " ...");
         JsonNode report = send(ctl, definitions);
         if (ctl.skipIfUnchanged && !report.has("unchanged")) {
@@ -85,7 +84,7 @@ final class DefinitionVerbs {
      * Sends the definitions. A refused file gets a different exit code from an unavailable broker, so that a script
      * knows whether to retry.
      */
-    private static JsonNode send(CtlCommand ctl, RawValue definitions) {
+    private static JsonNode send(CtlCommand ctl, byte[] definitions) {
         String query = "?report=true" + (ctl.skipIfUnchanged ? "&skip_if_unchanged=true" : "");
         try {
             return ctl.client().post(ManagementClient.path("definitions") + query, definitions);
@@ -98,11 +97,11 @@ final class DefinitionVerbs {
     }
 
     /** Reads and validates a definitions file, which is then sent unchanged. */
-    private static RawValue read(CtlCommand ctl, String file) {
+    private static byte[] read(CtlCommand ctl, String file) {
         try {
             byte[] content = file.equals("-") ? ctl.console().in().readAllBytes() : Files.readAllBytes(Path.of(file));
             Definitions.parse(content);
-            return new RawValue(TextFile.of(content).text());
+            return content;
         } catch (IllegalArgumentException e) {
             throw new CtlException(CtlException.DATA, "Error:\n" + e.getMessage());
         } catch (IOException e) {
