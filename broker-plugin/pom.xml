@@ -851,6 +851,8 @@
                   <reportNameSuffix>trimmed-jar</reportNameSuffix>
                   <includes>
                     <include>io/jumpmq/metrics/ChiSquaredTest.java</include>
+                    <include>io/jumpmq/oauth/ProviderTest.java</include>
+                    <include>io/jumpmq/security/*NameTest.java</include>
                     <include>io/jumpmq/transport/KeyFormatsTest.java</include>
                   </includes>
                 </configuration>

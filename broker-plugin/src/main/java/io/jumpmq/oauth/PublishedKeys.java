@@ -15,6 +15,9 @@ import org.slf4j.LoggerFactory;
  * A cache of a provider's JWKS. An unknown key id triggers a fetch, which all waiting logins share. A cache that is
  * five minutes old is fetched again, so that a withdrawn key stops working. A failed fetch keeps the cached keys. No
  * method blocks.
+ *
+ * <p>Nimbus has such a cache, but it blocks a thread for each waiting login. While a provider hangs, a few tokens with
+ * unknown key ids would then delay all valid logins. Its rate limit also refuses a valid token after a key rotation.
  */
 public final class PublishedKeys {
     /** The id that is assumed for a key without one. */
