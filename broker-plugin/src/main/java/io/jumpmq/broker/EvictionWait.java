@@ -1,6 +1,5 @@
 package io.jumpmq.broker;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Loop;
@@ -32,12 +31,7 @@ public final class EvictionWait {
     /** The wait that must precede the declaration of a queue with this name; null if it needs none. */
     public static @Nullable EvictionWait before(Broker broker, VirtualHost vhost, String name) {
         QueueRecord queue = vhost.queue(name);
-        return queue != null
-                        && queue.isTemporary()
-                        && broker.catalog().cluster().version() >= ClusterRecord.QUEUE_EVICTION
-                        && !queue.port().isHere()
-                ? new EvictionWait(broker, queue)
-                : null;
+        return queue != null && queue.isTemporary() && !queue.port().isHere() ? new EvictionWait(broker, queue) : null;
     }
 
     /** Passes the declaration to {@code then} on this loop when the wait is over, also after a timeout. */

@@ -9,7 +9,7 @@ import java.util.Set;
  * What a node reports to the other nodes for cluster-wide limits and alarms.
  *
  * @param alarms the node's alarms, which block publishers to its queues
- * @param heap how full its heap is of objects; a node of 1.0.0 or earlier always reports {@code NORMAL}
+ * @param heap how full its heap is of objects
  * @param vhostConnections the connections to each virtual host that has a connection limit
  * @param userConnections the connections of each user who has a connection limit
  * @param userChannels the channels of each user who has a channel limit

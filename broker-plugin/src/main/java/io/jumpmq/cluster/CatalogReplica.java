@@ -339,9 +339,7 @@ final class CatalogReplica implements StateMachine {
 
     @Override
     public Object getNewTermOperation() {
-        Long elected = machine.catalog().cluster().replicates()
-                ? self.node().value().getMostSignificantBits() + self.number()
-                : null;
+        long elected = self.node().value().getMostSignificantBits() + self.number();
         return new Entry(null, false, List.of(), elected).encode();
     }
 

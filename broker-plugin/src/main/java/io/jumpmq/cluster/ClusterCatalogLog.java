@@ -4,8 +4,6 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.decision.OptionUpgrade;
-import io.jumpmq.broker.catalog.decision.RingUpgrade;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
@@ -238,15 +236,12 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /**
      * Proposes the commands in one {@link Request}, in which they are evaluated separately and in order. It proposes
-     * only the first command if some node is too old for such requests, if proposals are being refused now, or if the
-     * disk is full.
+     * only the first command if proposals are being refused now, or if the disk is full.
      */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
-        boolean isSequence = batch.commands().size() > 1
-                && catalog().cluster().version() >= Request.SEQUENCES
-                && refusal() == null
-                && !isDiskFull();
+        boolean isSequence = batch.commands().size() > 1 && refusal() == null && !isDiskFull();
+
         if (isSequence && requests.add(batch, true, answer, loop.nowMillis()) == null) {
             handSoon();
         } else {
@@ -274,12 +269,10 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** The outcome of a batch that need not or cannot enter the log; null if it may be proposed. */
     private @Nullable Outcome outcomeAtOnce(Batch batch) {
-        for (int i = 0; i < batch.commands().size(); i++) {
-            try { // Refuse what older nodes cannot read, because they would stop following the log.
-                requireProposable(batch.commands().get(i));
-            } catch (AmqpException e) {
-                return new Outcome.Refused(i, e);
-            }
+        if (!catalog().cluster().replicates()
+                && batch.commands().stream().anyMatch(Command.MoveQueue.class::isInstance)) {
+            // The decision would begin a move in the manner of the releases before replication.
+            return new Outcome.Refused(0, catalog().cluster().noReplication());
         }
         Outcome refusal = refusal();
         if (refusal != null) {
@@ -301,14 +294,6 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     boolean isUpgrading() {
         return !catalog().cluster().allKnow(ClusterRecord.OLDEST_PEER)
                 || catalog().isRaiseDue();
-    }
-
-    private void requireProposable(Command command) {
-        if (command instanceof Command.OfReplicas || command instanceof Command.MoveQueue) {
-            catalog().cluster().requireReplication();
-        }
-        RingUpgrade.requireProposable(command, catalog());
-        OptionUpgrade.requireProposable(command, catalog().cluster());
     }
 
     /** The refusal that a proposal gets now, unless it would change nothing; null if proposals are possible. */

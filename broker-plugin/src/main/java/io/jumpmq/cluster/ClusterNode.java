@@ -316,8 +316,7 @@ public final class ClusterNode {
         Command stop = new Command.StopNode(wiring.incarnation);
         return log.onLoop(() -> {
             Catalog catalog = log.catalog();
-            return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE
-                            || catalog.cluster().size() == 1
+            return catalog.cluster().size() == 1
                             || Decisions.decide(catalog, stop).isEmpty()
                     ? CompletableFuture.completedFuture(null)
                     : log.commit(stop).exceptionally(failure -> {

@@ -32,10 +32,7 @@ record Entry(
 
     private static final int FORMAT = 1;
 
-    /**
-     * The format code of the first entry of a leader's term. It is used only once the cluster replicates queues,
-     * because older nodes cannot read it.
-     */
+    /** The format code of the first entry of a leader's term. */
     private static final int ELECTION = 2;
 
     Entry(@Nullable RingDigest known, boolean takesDigest, List<byte[]> requests) {

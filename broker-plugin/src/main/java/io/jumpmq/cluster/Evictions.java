@@ -71,7 +71,7 @@ final class Evictions {
                         .toList()
                 : List.of();
         count(absent.stream().map(Member::id).toList());
-        if (engine.isLeader() && inFlight == 0 && cluster.version() >= ClusterRecord.NODE_LIFECYCLE) {
+        if (engine.isLeader() && inFlight == 0) {
             absent.stream()
                     .filter(member -> unreachableMillis.getOrDefault(member.id(), 0L) >= timeoutMillis)
                     .forEach(this::evict);
@@ -95,14 +95,11 @@ final class Evictions {
                 member,
                 "deleting the exclusive queues of {} of its connections",
                 catalog.ownersOn(member.id()).stream().map(Command.EvictConnection::new));
-        if (catalog.cluster().version() >= ClusterRecord.QUEUE_EVICTION) {
-            propose(
-                    member,
-                    "deleting {} of its transient queues that are auto-delete or expiring",
-                    catalog.replicas().temporaryOn(member.id()).stream()
-                            .map(queue ->
-                                    new Command.EvictQueue(queue.vhost(), queue.name(), queue.id(), member.id())));
-        }
+        propose(
+                member,
+                "deleting {} of its transient queues that are auto-delete or expiring",
+                catalog.replicas().temporaryOn(member.id()).stream()
+                        .map(queue -> new Command.EvictQueue(queue.vhost(), queue.name(), queue.id(), member.id())));
     }
 
     private void propose(Member member, String what, Stream<Command> evictions) {

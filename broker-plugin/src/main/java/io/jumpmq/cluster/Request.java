@@ -21,13 +21,9 @@ import java.util.List;
  * @param number its number among that node's requests, from 1
  * @param floor all of that node's requests below this number are answered, and are never repeated
  * @param isSequence whether the request is a <i>sequence</i>, whose commands are evaluated separately and in order, up
- *     to the first that is refused. They then have consecutive numbers from {@code number}. This needs catalog version
- *     {@link #SEQUENCES}
+ *     to the first that is refused. They then have consecutive numbers from {@code number}
  */
 record Request(Incarnation origin, long number, long floor, CatalogLog.Batch batch, boolean isSequence) {
-    /** The first catalog version that has sequences. */
-    static final int SEQUENCES = 2;
-
     /** Splits a sequence into one request per command, each with its own number. Any other request is a single step. */
     List<Request> steps() {
         if (!isSequence) {
@@ -51,7 +47,7 @@ record Request(Incarnation origin, long number, long floor, CatalogLog.Batch bat
         Wire.writeString(out, batch.user());
         Wire.writeList(out, batch.commands(), (to, command) -> Wire.writeBytes(to, CommandCodec.encode(command)));
         if (isSequence) {
-            out.writeBoolean(true); // Older versions expect no such flag, and so refuse a sequence.
+            out.writeBoolean(true);
         }
         return ByteBufUtil.getBytes(out);
     }

@@ -1,6 +1,5 @@
 package io.jumpmq.session;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.MessageHeader;
@@ -82,17 +81,8 @@ public final class DeliveryRequests {
     }
 
     /** Why a queue cannot carry out a request; null if it can. */
-    public static @Nullable RequestResult whyUnsupported(
-            DeliveryRequest request, QueueRecord queue, ConnectionContext context) {
-        if (!request.endsDelivery()) {
-            return null;
-        }
-        if (!queue.settings().retry().isEnabled()) {
-            return RequestResult.NO_DELAYED_RETRY;
-        }
-        return context.broker().catalog().cluster().allKnow(ClusterRecord.DELIVERY_REQUESTS)
-                ? null
-                : RequestResult.OLDER_NODES;
+    public static @Nullable RequestResult whyUnsupported(DeliveryRequest request, QueueRecord queue) {
+        return request.endsDelivery() && !queue.settings().retry().isEnabled() ? RequestResult.NO_DELAYED_RETRY : null;
     }
 
     /** A number that is not negative, given as a number or as text; null if the value is none. */
@@ -114,17 +104,14 @@ public final class DeliveryRequests {
      * @throws AmqpException PRECONDITION_FAILED if the queue cannot carry it out
      */
     public static void requireSupported(DeliveryRequest request, QueueRecord queue, Admitted from) {
-        RequestResult refusal = whyUnsupported(request, queue, from.context());
+        RequestResult refusal = whyUnsupported(request, queue);
         if (refusal != null) {
             note(from, request.verb(), refusal);
-            String verb = "'" + request.verb().text() + "'";
-            throw refusal == RequestResult.OLDER_NODES
-                    ? ClusterRecord.unsupported(verb)
-                    : new AmqpException(
-                            ReplyCode.PRECONDITION_FAILED,
-                            verb
-                                    + " needs delayed retry: use the queue type elastic, or set delayed-retry-type and delayed-retry-min on "
-                                    + queue);
+            throw new AmqpException(
+                    ReplyCode.PRECONDITION_FAILED,
+                    "'" + request.verb().text()
+                            + "' needs delayed retry: use the queue type elastic, or set delayed-retry-type and delayed-retry-min on "
+                            + queue);
         }
     }
 }

@@ -71,13 +71,4 @@ class PostponedMessagesTest extends ReplicationScenario {
         assertThat(resentTo(otherFollower, () -> handOver(follower))).isZero();
         awaitDue();
     }
-
-    /** Releases up to 0.6.0 neither send nor know the extension that asks for checksums. */
-    @Test
-    void aFollowerThatReportsNoChecksumsIsSentAllAgain() throws IOException {
-        cluster.brokers.links().filterExtensions((extension, content) -> content.isReadable());
-        postponeAll();
-        assertThat(resentTo(otherFollower, () -> handOver(follower))).isEqualTo(MESSAGES);
-        awaitDue();
-    }
 }

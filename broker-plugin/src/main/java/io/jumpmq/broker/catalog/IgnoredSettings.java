@@ -55,17 +55,21 @@ public final class IgnoredSettings {
         return ignored;
     }
 
+    public static List<IgnoredSetting> of(ExchangeRecord exchange, ClusterRecord cluster) {
+        return of(exchange);
+    }
+
     /**
      * Returns an exchange's ignored arguments and policy keys. Queue keys in a policy for all objects are expected, and
      * are not reported.
      */
-    public static List<IgnoredSetting> of(ExchangeRecord exchange, ClusterRecord cluster) {
+    public static List<IgnoredSetting> of(ExchangeRecord exchange) {
         List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
         ignored.addAll(ofArguments(
                 exchange.arguments(),
                 name -> exchange.hasRing() && RingSettings.ARGUMENTS.contains(name)
                         ? RingSettings.whyIgnored(
-                                withoutPrefix(name), exchange.arguments().get(name), exchange, cluster)
+                                withoutPrefix(name), exchange.arguments().get(name), exchange)
                         : null));
         EffectivePolicy effective = exchange.policy();
         effective.definition().forEach((key, value) -> {
@@ -73,7 +77,7 @@ public final class IgnoredSettings {
             if (key.equals(ALTERNATE)) {
                 add(ignored, key, policy, overridden(value, exchange.arguments(), key));
             } else if (RingSettings.KEYS.contains(key)) {
-                add(ignored, key, policy, RingSettings.whyIgnored(key, value, exchange, cluster));
+                add(ignored, key, policy, RingSettings.whyIgnored(key, value, exchange));
             } else if (policy.target() == Policy.Target.EXCHANGES || key.startsWith("federation-")) {
                 add(ignored, key, policy, inPolicy(key, Policy.Target.EXCHANGES));
             }

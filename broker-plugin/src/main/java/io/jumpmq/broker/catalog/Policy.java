@@ -150,11 +150,6 @@ public record Policy(
         return stored;
     }
 
-    /** The same policy with other values, or with these in another form. */
-    public Policy with(Map<String, Object> values) {
-        return new Policy(name, pattern, target, priority, values, operator);
-    }
-
     /**
      * Creates a policy from the text of its pattern.
      *

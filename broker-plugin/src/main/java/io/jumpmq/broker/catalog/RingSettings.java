@@ -96,8 +96,7 @@ public final class RingSettings {
     }
 
     /** Why the value of an argument or of a policy key does not take effect; null if it does. */
-    static @Nullable String whyIgnored(
-            String key, @Nullable Object given, ExchangeRecord exchange, ClusterRecord cluster) {
+    static @Nullable String whyIgnored(String key, @Nullable Object given, ExchangeRecord exchange) {
         Object value = parse(key, given);
         if (!(exchange.router() instanceof ConsistentHashRouter router)) {
             return "it applies only to consistent-hash exchanges";
@@ -109,8 +108,6 @@ public final class RingSettings {
             return expected(key);
         } else if (!value.equals(setting(key, exchange.arguments(), exchange.policy()))) {
             return "the argument " + argument(key) + " overrides it";
-        } else if (!value.equals(false) && !cluster.allKnow(versionOf(key))) {
-            return "not all nodes of the cluster support it yet; it takes effect once the upgrade is finished";
         } else if (key.equals(TIMEOUT)) {
             return exchange.ordering() == null ? "the ring is not ordered (x-ordered)" : null;
         } else if (!key.equals(ORDERED)) {

@@ -31,10 +31,9 @@ public enum RequestResult {
             Answer.NACK,
             "postpone and back-off need delayed retry",
             "Use the queue type elastic, or set delayed-retry-type and delayed-retry-min on the queue"),
-    OLDER_NODES(Answer.NACK, "a node of the cluster does not know this request", "Finish the upgrade of the cluster"),
     RETURNED(
             Answer.NACK,
-            "the queue is retiring or is being upgraded, so the message returns after a retry delay",
+            "the queue is retiring, so the message returns after a retry delay",
             "Repeat the request for the next delivery"),
     QUEUE_UNREACHABLE(Answer.NACK, "the queue cannot be reached", "Repeat the request for the next delivery"),
     NODE_UNREACHABLE(

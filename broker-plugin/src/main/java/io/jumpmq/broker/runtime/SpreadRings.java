@@ -2,7 +2,6 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
@@ -63,7 +62,7 @@ public final class SpreadRings {
             VirtualHost vhost = catalog.vhost(name);
             if (vhost == null || vhost.exchanges().stream().noneMatch(ExchangeRecord::spreadsConsumers)) {
                 vhosts.remove(name);
-            } else if (catalog.cluster().allKnow(ClusterRecord.SPREAD_CONSUMERS)) {
+            } else {
                 RingTopology topology = new RingTopology(vhost);
                 topology.spreadQueues().forEach((ring, weights) -> {
                     nextShares.put(ring, sharesOf(ring, weights));

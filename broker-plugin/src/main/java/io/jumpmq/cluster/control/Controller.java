@@ -146,7 +146,7 @@ public final class Controller {
 
     /** Sends heartbeats to the other members. It may be called while a log entry is half applied. */
     public void sendHeartbeats() {
-        if (isRunning && host.catalog().cluster().replicates()) {
+        if (isRunning) {
             host.sendHeartbeats(spareDiskBytes.getAsLong(), detector.extensionMillis(loop.nowMillis()));
         }
     }
@@ -211,7 +211,7 @@ public final class Controller {
      * because from that moment replicas are placed on the node, and their placement depends on its tags.
      */
     private void reportTags(ClusterRecord cluster) {
-        if (cluster.version() >= ClusterRecord.ZONES && !tags.equals(cluster.tagsOf(self.node()))) {
+        if (!tags.equals(cluster.tagsOf(self.node()))) {
             propose(new Command.TagNode(self.node(), tags));
         }
     }

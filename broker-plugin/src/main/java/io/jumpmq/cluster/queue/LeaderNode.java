@@ -63,9 +63,6 @@ final class LeaderNode {
     /** The remote node's resource alarm, as any of the lanes has reported it; empty if there is none. */
     private volatile String alarm = "";
 
-    /** The {@link Numbers#PROTOCOL} that the node has last reported on any lane. */
-    private volatile int version = Numbers.OLDEST_PROTOCOL;
-
     LeaderNode(
             NodeId node,
             Incarnation self,
@@ -98,10 +95,6 @@ final class LeaderNode {
 
     List<MessageFormat> formats() {
         return formats;
-    }
-
-    int version() {
-        return version;
     }
 
     /** Adds a queue that the node leads, and makes all loops connect. */
@@ -147,9 +140,8 @@ final class LeaderNode {
         return !isUsed() && links.stream().allMatch(LeaderLink::isIdle);
     }
 
-    /** Reports that a loop's lane has opened, and that the node has sent its {@link Numbers#PROTOCOL} over it. */
-    void laneOpened(Loop loop, int reportedVersion) {
-        version = reportedVersion;
+    /** Reports that a loop's lane has opened, and that the node has sent its {@link Numbers#HELLO} over it. */
+    void laneOpened(Loop loop) {
         replicas.values().forEach(queue -> queue.laneOpened(loop, node));
     }
 

@@ -36,28 +36,18 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /**
      * The id of a lane extension from the origin. It contains a consumer's number (8 bytes) and its {@code
      * x-concurrency} (2 bytes, unsigned), and precedes the {@link Order#SUBSCRIBE} or {@link Order#RESUME} with that
-     * consumer. Releases up to 0.4.0 skip it. The value cannot be a field that depends on {@link #PROTOCOL}, because an
-     * origin may resume over a new lane before it knows the leader's version.
+     * consumer.
      */
     static final int CONCURRENCY = 4;
 
     /**
      * The id of a lane extension from the origin, which is sent like {@link #CONCURRENCY}. It contains a consumer's number and its
-     * {@code Subscription.worker} (8 bytes each). Releases up to 1.0.0 skip it.
+     * {@code Subscription.worker} (8 bytes each).
      */
     static final int WORKER = 5;
 
-    /** The protocol version of release 0.4.0, the oldest that can connect. */
-    static final int OLDEST_PROTOCOL = 6;
-
-    /**
-     * The current protocol version. Version 7 adds {@link Order#REQUEST}, and 8 adds {@link Order#RECEIPT} and {@link
-     * Order#RESUME_WITH_LOOPS}.
-     */
+    /** The protocol version. A node of release 1.1.0 sends no requests for deliveries until it has received this version. */
     static final int PROTOCOL = 8;
-
-    /** The first protocol version whose leaders know {@link Order#RESUME_WITH_LOOPS}. */
-    static final int NAMED_LOOPS_PROTOCOL = 8;
 
     // The values of an answer's first byte.
     static final int UNREACHABLE = 0;
@@ -140,7 +130,7 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             RequestResult.UNKNOWN_RECEIPT,
             RequestResult.FOREIGN_RECEIPT,
             RequestResult.NO_DELAYED_RETRY,
-            RequestResult.OLDER_NODES,
+            RequestResult.RETURNED,
             RequestResult.RETURNED,
             RequestResult.QUEUE_UNREACHABLE));
 

@@ -90,10 +90,6 @@ final class OriginLane implements LaneHandler {
     private @Nullable Lane lane;
 
     private boolean isGivenUp;
-    private int peerVersion = Numbers.OLDEST_PROTOCOL;
-
-    /** The work that depends on the peer's version, until the peer has sent it; null afterwards. */
-    private @Nullable List<Runnable> awaitingVersion = new ArrayList<>(0);
 
     OriginLane(LeaderLink link, long number) {
         this.number = number;
@@ -163,11 +159,8 @@ final class OriginLane implements LaneHandler {
             numbers.add(consumer);
             add(consumer, new Consumer(resumed.subscriber(), resumed.terms(), true));
         }
-        boolean namesLoops = peerVersion >= Numbers.NAMED_LOOPS_PROTOCOL;
-        ByteBuf out = begin(namesLoops ? Order.RESUME_WITH_LOOPS : Order.RESUME, queue);
-        if (namesLoops) {
-            Wire.writeBytes(out, resumption.loops().toByteArray());
-        }
+        ByteBuf out = begin(Order.RESUME_WITH_LOOPS, queue);
+        Wire.writeBytes(out, resumption.loops().toByteArray());
         ResumptionCodec.write(out, resumption, number, outlivesLane, numbers);
         int claims = resumption.claims().size();
         endRequest(
@@ -217,14 +210,10 @@ final class OriginLane implements LaneHandler {
         endRequest(out, answer, ByteBuf::readBoolean);
     }
 
-    /** Sends a request by its receipt. A node of an earlier release has given out none, and would close the lane. */
+    /** Sends a request by its receipt.  */
     void request(Receipts.Request request, Receiver<RequestResult> done) {
-        if (awaitingVersion != null) {
-            awaitingVersion.add(() -> request(request, done));
-        } else if (isGivenUp) {
+        if (isGivenUp) {
             done.receive(RequestResult.NODE_UNREACHABLE);
-        } else if (peerVersion < 8) {
-            done.receive(RequestResult.UNKNOWN_RECEIPT);
         } else {
             ByteBuf out = begin(Order.RECEIPT, 0);
             ReceiptCodec.write(out, request);
@@ -235,14 +224,6 @@ final class OriginLane implements LaneHandler {
                                     ? answered.value()
                                     : RequestResult.NODE_UNREACHABLE),
                     Numbers.REQUEST_RESULTS::read);
-        }
-    }
-
-    private void endWaitForVersion() {
-        List<Runnable> waiting = awaitingVersion;
-        awaitingVersion = null;
-        if (waiting != null) {
-            waiting.forEach(Runnable::run);
         }
     }
 
@@ -338,23 +319,15 @@ final class OriginLane implements LaneHandler {
         outbox.end();
     }
 
-    /** A leader of an earlier release knows no requests. An extension works without it, because the origin applies that. */
     void request(
             long queue,
             Delivery delivery,
             DeliveryRequest request,
             Receiver<QueueReply<DeliveryRequest.Outcome>> answer) {
-        if (peerVersion >= 7) {
-            ByteBuf out = begin(Order.REQUEST, 0);
-            writeDeliveries(out, queue, List.of(delivery));
-            Numbers.VERBS.write(out, request.verb());
-            endRequest(out.writeLong(request.millis()), answer, Numbers.REQUEST_OUTCOMES::read);
-        } else if (request.endsDelivery()) {
-            settle(queue, Settlement.RETURN, delivery);
-            loop.send(loop, answer, new QueueReply.Answered<>(DeliveryRequest.Outcome.RETURNED));
-        } else {
-            loop.send(loop, answer, new QueueReply.Answered<>(DeliveryRequest.Outcome.DONE));
-        }
+        ByteBuf out = begin(Order.REQUEST, 0);
+        writeDeliveries(out, queue, List.of(delivery));
+        Numbers.VERBS.write(out, request.verb());
+        endRequest(out.writeLong(request.millis()), answer, Numbers.REQUEST_OUTCOMES::read);
     }
 
     void settle(long queue, Settlement how, Delivery delivery) {
@@ -409,7 +382,7 @@ final class OriginLane implements LaneHandler {
     }
 
     /**
-     * Sends the terms that were added in later releases. It does nothing while the lane is opening; {@link #opened} then sends those
+     * Sends the terms that travel as lane extensions. It does nothing while the lane is opening; {@link #opened} then sends those
      * of all consumers.
      */
     private void sendLaterTerms(long number, Consumer consumer) {
@@ -496,11 +469,7 @@ final class OriginLane implements LaneHandler {
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
-            case Numbers.HELLO -> {
-                peerVersion = content.readInt();
-                peer.laneOpened(loop, peerVersion);
-                endWaitForVersion();
-            }
+            case Numbers.HELLO -> peer.laneOpened(loop);
             case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());
             default -> {
                 return false;
@@ -570,7 +539,6 @@ final class OriginLane implements LaneHandler {
         consumers.keySet().forEach(peer::forget);
         consumers.clear();
         requests.failAll("the leader's node is unreachable");
-        endWaitForVersion();
         for (Consumer consumer : served) {
             if (consumer.accepted) {
                 consumer.subscriber.cancelled(Subscriber.Cancellation.QUEUE_UNREACHABLE);

@@ -303,9 +303,7 @@ final class QueueHost implements LaneHandler {
 
     private void apply(Order order, long id, ByteBuf in) {
         switch (order) {
-            case RETIRED ->
-                throw new IllegalStateException(
-                        "the peer is finishing a queue move that began on 0.1.0-SNAPSHOT: upgrade the peer too");
+            case RETIRED -> throw new IllegalStateException("the peer has sent a request that no release uses");
             case ANNOTATE -> deliveries.annotate(in, publishes::read);
             case SETTLE -> deliveries.settle(in);
             case REQUEST -> deliveries.request(in);
@@ -346,7 +344,7 @@ final class QueueHost implements LaneHandler {
 
             case WATCH -> figures.watch(id);
             case UNWATCH -> figures.unwatch(id);
-            case RESUME -> resume(id, null, in);
+            case RESUME -> resume(id, null, in); // Release 1.1.0 sends it until it has received HELLO.
             case RESUME_WITH_LOOPS -> resume(id, BitSet.valueOf(Wire.readBytes(in)), in);
             case DETACH -> detach(id);
             case ENQUEUE -> publishes.enqueue(id, attached(id), origin, in);

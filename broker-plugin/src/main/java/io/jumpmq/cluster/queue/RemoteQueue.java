@@ -93,11 +93,6 @@ final class RemoteQueue implements LeaderPort {
     }
 
     @Override
-    public boolean awaitsAllLoops() {
-        return peer.version() < Numbers.NAMED_LOOPS_PROTOCOL;
-    }
-
-    @Override
     public void checkpoint(Loop from, Receiver<QueueReply<Long>> answer) {
         OriginLane lane = peer.lane(from);
         if (lane == null) {
@@ -263,7 +258,7 @@ final class RemoteQueue implements LeaderPort {
 
     /**
      * Whether a consumer is active, as the leader last reported. Several consumers may have the active consumer's tag, so the
-     * leader also reports which ones stand by. Up to release 1.0.0, it does that only for elastic queues.
+     * leader also reports which ones stand by.
      */
     @Override
     public boolean serves(long consumer) {

@@ -44,7 +44,7 @@ final class Candidacy {
         ClusterRecord cluster = shared.node.commands().catalog().cluster();
         NodeId self = shared.node.incarnation().node();
         ReplicaSet set = Objects.requireNonNull(queue.replicas());
-        if (cluster.version() < ClusterRecord.CANDIDATE_ELECTIONS || !set.mayElect(self, cluster.availability())) {
+        if (!set.mayElect(self, cluster.availability())) {
             restartWait();
         } else if (shared.loop.nowMillis() >= dueMillis) {
             restartWait(); // A request that is lost or stale is repeated after the next wait.

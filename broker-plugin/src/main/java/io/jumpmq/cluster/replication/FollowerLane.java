@@ -96,7 +96,6 @@ final class FollowerLane implements LaneHandler {
     /** The sessions that are not accepted yet, by queue id. */
     private final Map<Long, Session> waiting = new HashMap<>();
 
-    private boolean leaderReadsChecksums;
     private boolean isFull;
     private boolean isFlushDue;
     private long marked;
@@ -150,11 +149,7 @@ final class FollowerLane implements LaneHandler {
 
     @Override
     public boolean extended(int extension, ByteBuf content) {
-        if (extension != Protocol.READS_CHECKSUMS) {
-            return false;
-        }
-        leaderReadsChecksums = true;
-        return true;
+        return extension == Protocol.READS_CHECKSUMS;
     }
 
     private void begin(Session session) {
@@ -183,9 +178,7 @@ final class FollowerLane implements LaneHandler {
         session.acceptedBy = replica;
         replica.log().inventory(inventory -> {
             if (sessions.containsKey(session.id)) {
-                Protocol.Response type =
-                        leaderReadsChecksums ? Protocol.Response.INVENTORY_WITH_CHECKSUMS : Protocol.Response.INVENTORY;
-                Protocol.write(Protocol.begin(out, type, session.id), inventory, leaderReadsChecksums);
+                Protocol.write(Protocol.begin(out, Protocol.Response.INVENTORY_WITH_CHECKSUMS, session.id), inventory);
                 out.end();
             }
         });

@@ -73,15 +73,15 @@ final class Protocol {
         /** The version of the queue's replica set that the follower has flushed. */
         ADOPTED,
         /**
-         * As {@link #INVENTORY}, followed by a checksum (8 bytes) for each annotated message. It is sent only to a
-         * leader that has sent {@link Protocol#READS_CHECKSUMS}.
+         * As {@link #INVENTORY}, followed by a checksum (8 bytes) for each annotated message. A follower of release
+         * 1.1.0 omits them until it has received {@link Protocol#READS_CHECKSUMS}.
          */
         INVENTORY_WITH_CHECKSUMS
     }
 
     /**
-     * The id of an empty lane extension (an optional message) that the leader sends first. It says that the leader knows
-     * {@link Response#INVENTORY_WITH_CHECKSUMS}. Releases up to 0.6.0 do not send it, and skip it.
+     * The id of an empty lane extension (an optional message) that the leader sends first. It asks a follower of release
+     * 1.1.0 for {@link Response#INVENTORY_WITH_CHECKSUMS}.
      */
     static final int READS_CHECKSUMS = 0;
 
@@ -149,7 +149,7 @@ final class Protocol {
                 (flags & STATE_RECORD) == 0 ? bucket : Stored.STATE);
     }
 
-    static void write(ByteBuf out, Inventory inventory, boolean withChecksums) {
+    static void write(ByteBuf out, Inventory inventory) {
         List.of(inventory.live(), inventory.annotated(), inventory.damaged())
                 .forEach(positions -> write(out, positions));
         Wire.writeList(
@@ -157,10 +157,8 @@ final class Protocol {
                 inventory.states().entrySet(),
                 (to, state) -> to.writeLong(state.getKey()).writeInt(state.getValue()));
         out.writeLong(inventory.bytes());
-        if (withChecksums) {
-            for (long checksum : inventory.checksums()) {
-                out.writeLong(checksum);
-            }
+        for (long checksum : inventory.checksums()) {
+            out.writeLong(checksum);
         }
     }
 

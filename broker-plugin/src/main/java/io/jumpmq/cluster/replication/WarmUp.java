@@ -22,7 +22,7 @@ public final class WarmUp {
             follower.live().addLong(position + 1);
         }
         ByteBuf wire = Unpooled.buffer();
-        Protocol.write(wire, follower, true);
+        Protocol.write(wire, follower);
         Difference.of(leader, Protocol.readInventory(wire, true)).missing().rankLong(0);
     }
 }

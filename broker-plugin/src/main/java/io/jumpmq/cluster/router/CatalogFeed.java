@@ -1,12 +1,10 @@
 package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.log.CatalogLog;
 import io.jumpmq.broker.catalog.log.CatalogRecorder;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -93,18 +91,14 @@ public final class CatalogFeed implements CatalogRecorder {
     }
 
     /**
-     * Writes what a router that has applied the log up to an index lacks: the later entries if they are still kept and
-     * the router's release can read them, otherwise a snapshot.
+     * Writes what a router that has applied the log up to an index lacks: the later entries if they are still kept,
+     * otherwise a snapshot.
      */
-    void writeSince(ByteBuf out, long routerIndex, @Nullable OlderRouters older, Supplier<List<Change>> snapshot) {
+    void writeSince(ByteBuf out, long routerIndex, Supplier<List<Change>> snapshot) {
         ArrayDeque<byte[]> missing = new ArrayDeque<>();
         long from = index;
         for (Iterator<Kept> newestFirst = history.descendingIterator(); from > routerIndex && newestFirst.hasNext(); ) {
             Kept entry = newestFirst.next();
-            if (older != null
-                    && !LogEntry.read(Unpooled.wrappedBuffer(entry.encoded)).suits(older)) {
-                break;
-            }
             missing.addFirst(entry.encoded);
             from = entry.previous;
         }

@@ -1,7 +1,6 @@
 package io.jumpmq.cluster.router;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -18,10 +17,6 @@ record LogEntry(long previous, long index, List<Change> changes) {
      */
     static boolean isForRouters(Change change) {
         return !(change instanceof Change.LogApplied || change instanceof Change.RequestDecided);
-    }
-
-    boolean suits(OlderRouters routers) {
-        return changes.stream().allMatch(routers::reads);
     }
 
     byte[] encode() {

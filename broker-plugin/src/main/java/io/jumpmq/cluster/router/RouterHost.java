@@ -70,7 +70,6 @@ public final class RouterHost implements Routers, AutoCloseable {
         this.endpoint = new GossipEndpoint(wiring, clusterId, null, (stream, sequence, payload) -> {});
         this.listing = new RouterListing(loop, endpoint, cluster, rpc, this::reports);
         loop.submit(feed::spreadBy, endpoint);
-        broker.commands().protectRouters(endpoint::olderRouter);
         endpoint.socket().bind(wiring);
         links.serve(Links.Service.ROUTERS, new LaneAcceptor(List.of(loop), (peer, on) -> accept()));
         rpc.serve(Rpc.Subject.ROUTERS, this::answer);

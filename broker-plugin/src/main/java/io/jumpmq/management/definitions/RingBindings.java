@@ -2,7 +2,6 @@ package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Author;
 import io.jumpmq.broker.catalog.AuthoredWeight;
-import io.jumpmq.broker.catalog.AuthoredWeightRules;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
@@ -134,14 +133,11 @@ final class RingBindings {
                 .filter(weight -> existing.pin(destination).isEmpty())
                 .filter(weight -> weight != existing.weight(destination)
                         || !ofEarlierFile.orElse(weight).equals(weight))
-                .flatMap(weight -> recording(new Command.Weight(bind.kind(), bind.destination(), weight), Author.FILE));
-    }
-
-    /** The command that records a weight's author; empty while a node of an earlier release is a member. */
-    Optional<Command> recording(Command.Weight weight, Author author) {
-        return plan.catalog().cluster().allKnow(AuthoredWeightRules.VERSION)
-                ? Optional.of(new Command.RecordWeight(ring.vhost(), ring.name(), weight, author))
-                : Optional.empty();
+                .map(weight -> new Command.RecordWeight(
+                        ring.vhost(),
+                        ring.name(),
+                        new Command.Weight(bind.kind(), bind.destination(), weight),
+                        Author.FILE));
     }
 
     /** Warns if these bindings have moved keys. Call it once they are applied, unless the file's buckets were too. */

@@ -4,7 +4,6 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.request.Receipts;
 import io.jumpmq.broker.request.RequestResult;
-import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.DeliveryRequests;
 import java.util.HashSet;
 import java.util.Set;
@@ -15,15 +14,13 @@ import java.util.Set;
  */
 final class RequestedDeliveries implements Receipts.Holder {
     private final ChannelMachine channel;
-    private final ConnectionContext context;
     private final ChannelSettling settling;
 
     /** The tags whose extension a queue has not answered yet. Further ones are not sent, so that they cannot pile up. */
     private final Set<Long> extending = new HashSet<>(0);
 
-    RequestedDeliveries(ChannelMachine channel, ConnectionContext context, ChannelSettling settling) {
+    RequestedDeliveries(ChannelMachine channel, ChannelSettling settling) {
         this.channel = channel;
-        this.context = context;
         this.settling = settling;
     }
 
@@ -34,9 +31,8 @@ final class RequestedDeliveries implements Receipts.Holder {
             done.receive(RequestResult.SETTLED);
             return;
         }
-        RequestResult refusal = held.isTakenBack()
-                ? RequestResult.TIMED_OUT
-                : DeliveryRequests.whyUnsupported(asked, held.queue(), context);
+        RequestResult refusal =
+                held.isTakenBack() ? RequestResult.TIMED_OUT : DeliveryRequests.whyUnsupported(asked, held.queue());
         if (refusal != null) {
             done.receive(refusal);
             return;

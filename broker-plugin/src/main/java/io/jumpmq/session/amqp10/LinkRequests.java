@@ -69,8 +69,7 @@ final class LinkRequests {
             done.receive(RequestResult.SETTLED);
             return;
         }
-        RequestResult refusal = DeliveryRequests.whyUnsupported(
-                asked, record, session.connection().context());
+        RequestResult refusal = DeliveryRequests.whyUnsupported(asked, record);
         if (refusal != null) {
             done.receive(refusal);
             return;

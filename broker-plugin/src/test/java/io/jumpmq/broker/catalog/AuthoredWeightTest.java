@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.decision.Decisions;
-import io.jumpmq.broker.catalog.decision.OlderRouters;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
@@ -191,17 +190,5 @@ class AuthoredWeightTest {
         run(Authors.STARTUP, fileWeight(1));
         found();
         assertThatThrownBy(() -> node.run(new Command.AdmitMember(OLDER, 9))).hasMessageContaining("who has set");
-    }
-
-    @Test
-    void routersOfTheLastReleasesGetEverythingButTheAuthors() {
-        set("a", 3);
-        List<Change> snapshot = node.catalog.snapshot();
-        for (String release : List.of("0.6.0", "1.0.0")) {
-            OlderRouters routers = OlderRouters.of(release);
-            assertThat(routers.unsupportedIn(snapshot)).isEmpty();
-            assertThat(snapshot.stream().filter(change -> !routers.reads(change)))
-                    .hasExactlyElementsOfTypes(Change.AuthoredWeightSet.class);
-        }
     }
 }

@@ -3,7 +3,6 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -72,14 +71,12 @@ class ExpectedWaitArgumentTest {
     }
 
     @Test
-    void thePolicyKeyAndTheChangeOfAQueueAreRefusedUntilTheUpgrade() {
+    void theChangeOfAQueueIsRefusedUntilTheUpgrade() {
         Command change = new Command.ChangeQueue(
                 CatalogUnderTest.V, "q", FieldTable.of(Map.of("x-expected-wait", 5)), List.of(), List.of());
         admitRelease100();
         QueueRecord queue = catalog.queue("q", Map.of());
         assertThatThrownBy(() -> catalog.run(change)).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy("expected-wait", 5), catalog.catalog.cluster()))
-                .hasMessageContaining("finish the upgrade");
 
         finishUpgrade();
         catalog.run(change);

@@ -155,19 +155,6 @@ class LimitDeclarationTest {
         assertThatThrownBy(() -> catalog.run(ADMIT_OLD)).hasMessageContaining("upgrade the node");
     }
 
-    @ParameterizedTest
-    @CsvSource({"max-length,5,max-length,5", "max-unacked,5,queue-mode,default"})
-    void aPolicyBeginsWithThePartThatAnOlderRouterCanRead(String key, long value, String oldKey, String oldValue) {
-        Change whole = policySet(Map.of("delivery-rate", "1/s", "outage-detection", true, key, value));
-        byte[] bytes = ChangeCodec.encode(whole);
-        assertThat(bytes).startsWith(ChangeCodec.encode(policySet(Map.of(oldKey, TextValues.parse(oldValue)))));
-        assertThat(ChangeCodec.decode(ByteBuffer.wrap(bytes))).isEqualTo(whole);
-    }
-
-    private static Change policySet(Map<String, Object> definition) {
-        return new Change.PolicySet(CatalogUnderTest.V, Policy.of("p", "", Policy.Target.QUEUES, 0, definition, false));
-    }
-
     @Test
     void theJournalRecordsThatAQueueHasTenants() {
         catalog.queue("q", TENANTS);

@@ -6,8 +6,6 @@ import static io.jumpmq.broker.catalog.DestinationKind.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OlderRouters;
-import io.jumpmq.broker.catalog.decision.RingUpgrade;
 import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.exchange.RingMember;
@@ -204,8 +202,7 @@ class OperatorWeightTest {
         found();
         node.run(ADMIT_OLDER);
         assertThat(set(3)).noneMatch(Change.OperatorWeightSet.class::isInstance);
-        assertThatThrownBy(
-                        () -> RingUpgrade.requireProposable(new Command.PinWeights(V, "x", weightOfA(3)), node.catalog))
+        assertThatThrownBy(() -> node.run(new Command.PinWeights(V, "x", weightOfA(3))))
                 .hasMessageContaining("finish the upgrade");
     }
 
@@ -214,14 +211,5 @@ class OperatorWeightTest {
         pin(3);
         found();
         assertThatThrownBy(() -> node.run(ADMIT_OLDER)).hasMessageContaining("pinned");
-    }
-
-    @Test
-    void routersOfAReleaseWithoutPinsDoNotGetThemAndKeepWorking() {
-        pin(3);
-        OlderRouters routers = OlderRouters.RELEASE_0_4;
-        assertThat(routers.unsupportedIn(node.catalog.snapshot())).isEmpty();
-        assertThat(node.catalog.snapshot().stream().filter(routers::reads))
-                .noneMatch(Change.OperatorWeightSet.class::isInstance);
     }
 }

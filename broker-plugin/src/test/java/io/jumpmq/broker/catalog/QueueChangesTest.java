@@ -3,8 +3,6 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OlderRouters;
-import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.catalog.log.CatalogDifference;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
@@ -120,12 +118,9 @@ class QueueChangesTest {
         }
         Command command =
                 new Command.ChangeQueue(CatalogUnderTest.V, "q", FieldTable.of(ELASTIC), List.of(), List.of());
-        assertThat(OlderRouters.RELEASE_0_4.introducedBy(command, test.catalog)).hasValue("changing a queue");
         test.run(command);
         assertThatThrownBy(() -> test.run(older)).hasMessageContaining("changed queues");
         mixed.run(older);
         assertThatThrownBy(() -> mixed.run(command)).hasMessageContaining("finish the upgrade first");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(command, mixed.catalog.cluster()))
-                .hasMessageContaining("finish the upgrade first");
     }
 }

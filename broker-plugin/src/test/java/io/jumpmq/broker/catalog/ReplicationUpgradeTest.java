@@ -79,15 +79,15 @@ class ReplicationUpgradeTest {
     void newCommandsAreRefusedUntilAllNodesAreUpgraded() {
         cluster.quorum("q", 1);
         upgrade(1, 2);
-        List<Command> commands = List.of(
-                new Command.AddReplica(V, "q", node(2)),
-                exchange("x-random"),
-                exchange("x-modulus-hash"),
-                exchange("x-delayed-message"));
+        Command addition = new Command.AddReplica(V, "q", node(2));
+        assertThatThrownBy(() -> cluster.run(addition)).hasMessageContaining("cannot be replicated");
+        List<Command> commands =
+                List.of(exchange("x-random"), exchange("x-modulus-hash"), exchange("x-delayed-message"));
         for (Command command : commands) {
             assertThatThrownBy(() -> cluster.run(command)).hasMessageContaining("finish the upgrade first");
         }
         upgrade(3);
+        assertThat(cluster.run(addition)).isNotEmpty();
         commands.forEach(command -> assertThat(cluster.run(command)).isNotEmpty());
     }
 

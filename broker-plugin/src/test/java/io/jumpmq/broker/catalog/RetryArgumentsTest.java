@@ -3,7 +3,6 @@ package io.jumpmq.broker.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OptionUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -118,17 +117,13 @@ class RetryArgumentsTest {
     }
 
     @Test
-    void onRejectIsUncheckedAsAnArgumentAndRefusedInAPolicyBesideANodeOfTheLastRelease() {
+    void onRejectIsUncheckedBesideAnOlderNode() {
         Map<String, Object> arguments = Map.of("x-queue-type", "elastic", "x-on-reject", "ignore");
-        Command policy = policy(Map.of("on-reject", "retry"));
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 7));
         catalog.queue("q", arguments);
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
-                .hasMessageContaining("finish the upgrade");
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        OptionUpgrade.requireProposable(policy, catalog.catalog.cluster());
         QueueRecord queue = catalog.queue("q", arguments);
         assertThat(queue.settings().retriesRejects()).isFalse();
         assertThat(IgnoredSettings.of(queue)).singleElement().asString().contains("got ignore");
@@ -158,29 +153,22 @@ class RetryArgumentsTest {
 
     @Test
     void eachOptionIsValidatedOnlyOnceAllNodesSupportIt() {
-        Command policy = policy(Map.of("deduplication-header", "order"));
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 5));
 
         catalog.queue("unchecked", Map.of("x-deduplication-header", ""));
         assertThatThrownBy(() -> catalog.queue("q", Map.of("x-deduplication-window", 0)))
                 .hasMessageContaining("x-deduplication-window");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
-                .hasMessageContaining("finish the upgrade");
     }
 
     @Test
-    void aPolicyThatAnOlderNodeCannotReadIsRefusedUntilTheUpgrade() {
+    void aClassicQueueWithADeliveryLimitIsRefusedUntilTheUpgrade() {
         Map<String, Object> limited = Map.of("x-elastic", true, "x-delivery-limit", 3);
-        Command policy = policy(Map.of("delayed-retry-min", 1));
         foundCluster();
         catalog.run(new Command.AdmitMember(SECOND, 4));
         assertThatThrownBy(() -> catalog.queue("q", limited)).hasMessageContaining("finish the upgrade");
-        assertThatThrownBy(() -> OptionUpgrade.requireProposable(policy, catalog.catalog.cluster()))
-                .hasMessageContaining("finish the upgrade");
 
         catalog.run(new Command.AdmitMember(SECOND, ClusterRecord.CATALOG_VERSION));
-        OptionUpgrade.requireProposable(policy, catalog.catalog.cluster());
         assertThat(catalog.queue("q", limited).settings().deliveryLimit()).hasValue(3);
     }
 

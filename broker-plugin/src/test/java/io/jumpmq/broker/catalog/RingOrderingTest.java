@@ -47,7 +47,7 @@ class RingOrderingTest {
         declare(Map.of());
 
         assertThat(ring.ordering()).isEqualTo(new RingOrdering(0));
-        assertThat(IgnoredSettings.of(ring, catalog.catalog.cluster())).isEmpty();
+        assertThat(IgnoredSettings.of(ring)).isEmpty();
         assertThatThrownBy(() -> declare(Map.of("x-ordered", false)))
                 .hasMessageContaining("inequivalent arg 'x-ordered'");
     }
@@ -67,8 +67,8 @@ class RingOrderingTest {
         catalog.run(policy(Map.of("ordered-timeout", "5000"), true));
 
         assertThat(ring.ordering()).isEqualTo(new RingOrdering(5_000));
-        assertThat(IgnoredSettings.of(ring, catalog.catalog.cluster())).isEmpty();
-        assertThat(IgnoredSettings.of(catalog.vhost().requireExchange("amq.direct"), catalog.catalog.cluster())
+        assertThat(IgnoredSettings.of(ring)).isEmpty();
+        assertThat(IgnoredSettings.of(catalog.vhost().requireExchange("amq.direct"))
                         .toString())
                 .contains("only to consistent-hash exchanges");
     }
@@ -79,7 +79,7 @@ class RingOrderingTest {
 
         catalog.run(policy(Map.of("ordered", true), false));
 
-        assertThat(IgnoredSettings.of(ring, catalog.catalog.cluster()))
+        assertThat(IgnoredSettings.of(ring))
                 .extracting(IgnoredSetting::reason)
                 .containsExactly("the ring is not ordered (x-ordered)", "the argument x-ordered overrides it");
     }
@@ -113,8 +113,7 @@ class RingOrderingTest {
         catalog.run(policy(Map.of("ordered", true), false));
         var weights = List.of(new Command.Weight(DestinationKind.EXCHANGE, "amq.direct", 1));
 
-        assertThat(IgnoredSettings.of(ring, catalog.catalog.cluster()).toString())
-                .contains("bind only queues");
+        assertThat(IgnoredSettings.of(ring).toString()).contains("bind only queues");
         for (Command command : List.of(
                 bindExchange("amq.direct"),
                 new Command.SetWeights(V, "x", weights, OptionalLong.empty()),

@@ -5,14 +5,11 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OlderRouters;
-import io.jumpmq.broker.catalog.decision.RingUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
 import io.jumpmq.value.FieldTable;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,39 +46,27 @@ class SeedUpgradeTest {
                 TestIds.NODE));
         ExchangeRecord stored = node.vhost().requireExchange("x");
         assertThat(stored.seed()).isZero();
-        assertThat(IgnoredSettings.of(stored, node.catalog.cluster()))
-                .singleElement()
-                .asString()
-                .contains("before seeds existed");
+        assertThat(IgnoredSettings.of(stored)).singleElement().asString().contains("before seeds existed");
         assertThat(node.run(ring(seed))).isEmpty();
         assertThat(node.run(ring(8))).isEmpty();
     }
 
     @Test
-    void aSeedIsRefusedWhileAnOlderNodeIsAMemberAndIgnoredIfThatNodeProposesIt() {
+    void aSeedIsIgnoredWhileAnOlderNodeIsAMember() {
         found();
         node.run(ADMIT_OLDER);
-        RingUpgrade.requireProposable(ring(0), node.catalog);
-        assertThatThrownBy(() -> RingUpgrade.requireProposable(ring(7), node.catalog))
-                .hasMessageContaining("finish the upgrade");
         node.run(ring(7));
         assertThat(node.vhost().requireExchange("x").seed()).isZero();
-        RingUpgrade.requireProposable(ring(7), node.catalog);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"7", "nonsense"})
-    void anImportCanDeclareAnIgnoredSeedUnlessAnOlderNodeIsAMember(String seed) {
+    void anImportCanDeclareAnIgnoredSeed(String seed) {
         Command imported = ring(seed).ignoringSeed();
         found();
-        RingUpgrade.requireProposable(imported, node.catalog);
         node.run(imported);
         assertThat(node.vhost().requireExchange("x").ignoresSeed()).isTrue();
         assertThat(node.run(ring(seed))).isEmpty();
-
-        node.run(new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "0.5.0"), 8));
-        assertThatThrownBy(() -> RingUpgrade.requireProposable(imported, node.catalog))
-                .hasMessageContaining("finish the upgrade");
     }
 
     @Test
@@ -89,12 +74,5 @@ class SeedUpgradeTest {
         node.run(ring(7));
         found();
         assertThatThrownBy(() -> node.run(ADMIT_OLDER)).hasMessageContaining("hash-seed");
-    }
-
-    @Test
-    void olderRoutersCannotRouteByASeed() {
-        OlderRouters routers = Objects.requireNonNull(OlderRouters.of("0.4.0"));
-        assertThat(routers.introducedBy(ring(7), node.catalog)).contains("the argument hash-seed");
-        assertThat(routers.introducedBy(ring(0), node.catalog)).isEmpty();
     }
 }

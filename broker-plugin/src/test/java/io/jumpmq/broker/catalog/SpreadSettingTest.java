@@ -5,8 +5,6 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.decision.OlderRouters;
-import io.jumpmq.broker.catalog.decision.RingUpgrade;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.node.TestIds;
@@ -60,7 +58,7 @@ class SpreadSettingTest {
     }
 
     private List<IgnoredSetting> ignoredOn(ExchangeRecord ring) {
-        return IgnoredSettings.of(ring, node.catalog.cluster());
+        return IgnoredSettings.of(ring);
     }
 
     private void foundCluster() {
@@ -120,31 +118,12 @@ class SpreadSettingTest {
     }
 
     @Test
-    void besideAnOlderNodeThePolicyIsRefusedAndTheArgumentIsDecidedAsThatNodeDecidesIt() {
+    void besideAnOlderNodeTheArgumentIsDecidedAsThatNodeDecidesIt() {
         foundCluster();
         node.run(ADMIT_OLDER);
 
-        assertThatThrownBy(() -> RingUpgrade.requireProposable(policy(false), node.catalog))
-                .hasMessageContaining("the policy key spread-consumers");
         ring("x", Map.of("x-spread-consumers", "wrong"));
         assertThat(ring("x", ON).spreadsConsumers()).isFalse();
-    }
-
-    @Test
-    void theArgumentIsReportedAsIgnoredUntilTheLastNodeIsUpgraded() {
-        foundCluster();
-        node.run(ADMIT_OLDER);
-        ExchangeRecord ring = ring("on", ON);
-
-        assertThat(ignoredOn(ring))
-                .singleElement()
-                .asString()
-                .contains("x-spread-consumers", "once the upgrade is finished");
-        assertThat(ignoredOn(ring("off", Map.of("x-spread-consumers", false)))).isEmpty();
-
-        node.run(new Command.AdmitMember(
-                new Member(NodeId.of(9, 9), "n2", "two", 1, "new"), ClusterRecord.SPREAD_CONSUMERS));
-        assertThat(ignoredOn(ring)).isEmpty();
     }
 
     @Test
@@ -152,19 +131,5 @@ class SpreadSettingTest {
         foundCluster();
         node.run(policy(true));
         assertThatThrownBy(() -> node.run(ADMIT_OLDER)).hasMessageContaining("spread-consumers");
-    }
-
-    @Test
-    void anOlderRouterGetsThePolicyWithoutTheKey() {
-        OlderRouters release = OlderRouters.RELEASES_0_5_TO_1_0;
-        Change set = new Change.PolicySet(V, policy(true).policy());
-
-        assertThat(release.introducedBy(policy(true), node.catalog)).isEmpty();
-        assertThat(release.reads(set)).isFalse();
-        assertThat(release.readable(List.of(set)))
-                .singleElement()
-                .satisfies(change -> assertThat(
-                                ((Change.PolicySet) change).policy().definition())
-                        .isEqualTo(Map.of("retire-after", 0L)));
     }
 }

@@ -12,7 +12,6 @@ import io.jumpmq.broker.queue.settings.Rate;
 import io.jumpmq.broker.queue.settings.TenantRules;
 import io.jumpmq.broker.queue.settings.TenantSettings;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -23,8 +22,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How the catalog keeps what operators have set for tenants. */
 class TenantOverrideTest {
     private final CatalogUnderTest catalog = new CatalogUnderTest();
-    private final QueueRecord queue =
-            catalog.queue("q", Map.of("x-elastic", true, "x-tenant-word", 1, "x-tenant-rate", "5/s"));
+
+    TenantOverrideTest() {
+        catalog.queue("q", Map.of("x-elastic", true, "x-tenant-word", 1, "x-tenant-rate", "5/s"));
+    }
 
     private static Command override(String tenant, Rule rule, String value) {
         return new Command.OverrideTenants(V, "q", List.of(new TenantOverride(tenant, rule, value)), 0);
@@ -74,14 +75,6 @@ class TenantOverrideTest {
         catalog.run(override("b", Rule.RATE, TenantOverride.UNSET));
         follower.catalog.applyAll(CatalogDifference.between(follower.catalog, catalog.catalog.snapshot()));
         assertThat(tenants(follower).overridden()).isEmpty();
-    }
-
-    @Test
-    void anOlderRouterReadsTheChangeAsOneOfMemberWeights() {
-        byte[] known = ChangeCodec.encode(queue.overridesSet(Map.of(), List.of()));
-        byte[] sent =
-                ChangeCodec.encode(catalog.run(override("a", Rule.WEIGHT, "2")).get(0));
-        assertThat(Arrays.copyOf(sent, known.length)).isEqualTo(known);
     }
 
     @ParameterizedTest

@@ -64,25 +64,6 @@ class ConsumerConcurrencyTest extends FailoverScenario {
         assertThat(concurrenciesAt(THIRD)).containsExactly(8);
     }
 
-    @Test
-    void anOlderLeaderServesTheConsumerWithoutTheValueUntilItIsUpgraded() throws IOException {
-        cluster.speakQueueProtocol(6);
-        cluster.declareQuorum(Q, ELASTIC);
-        RecordingClient consumer = join(THIRD, 8);
-        cluster.breakLanes(THIRD, LEADER);
-        fill(1);
-        consumer.awaitDeliveries(1);
-        assertThat(concurrenciesAt(LEADER)).containsExactly(0);
-
-        cluster.crash(LEADER);
-        cluster.awaitFailover(Q);
-        cluster.speakCurrentQueueProtocol();
-        restartAndLead();
-
-        assertThat(concurrenciesAt(LEADER)).containsExactly(8);
-        assertThat(consumer.failures()).isEmpty();
-    }
-
     private void restartAndLead() throws IOException {
         cluster.start(LEADER);
         cluster.await(

@@ -40,7 +40,7 @@ class ProtocolTest {
                 empty.live(), empty.annotated(), new long[] {-9}, empty.damaged(), Map.of(first + 2, 3), 77, null);
         ByteBuf wire = Unpooled.buffer();
 
-        Protocol.write(wire, sent, true);
+        Protocol.write(wire, sent);
 
         assertThat(wire.readableBytes()).isLessThan(4_096);
         Inventory received = Protocol.readInventory(wire, true);
@@ -54,19 +54,17 @@ class ProtocolTest {
     }
 
     @Test
-    void theInventoryOfEarlierReleasesEndsBeforeTheChecksums() {
+    void anInventoryWithoutChecksumsCanBeRead() {
         Inventory empty = Inventory.empty();
         empty.live().addRange(1, 3);
         empty.annotated().add(2);
         Inventory sent =
                 new Inventory(empty.live(), empty.annotated(), new long[] {9}, empty.damaged(), Map.of(), 7, null);
-        ByteBuf earlier = Unpooled.buffer();
         ByteBuf current = Unpooled.buffer();
 
-        Protocol.write(earlier, sent, false);
-        Protocol.write(current, sent, true);
+        Protocol.write(current, sent);
+        ByteBuf earlier = current.slice(0, current.readableBytes() - Long.BYTES);
 
-        assertThat(earlier).isEqualTo(current.slice(0, current.readableBytes() - Long.BYTES));
         assertThatIllegalArgumentException().isThrownBy(() -> Protocol.readInventory(earlier.duplicate(), true));
         assertThat(Protocol.readInventory(earlier, false).checksums()).containsExactly(Inventory.NO_CHECKSUM);
         assertThat(earlier.isReadable()).isFalse();

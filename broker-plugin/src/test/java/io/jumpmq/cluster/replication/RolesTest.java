@@ -2,7 +2,6 @@ package io.jumpmq.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ReplicaRequest.Kind;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.node.Incarnation;
@@ -152,10 +151,8 @@ class RolesTest extends ThreeReplicas {
         assertThat(a.decided().leader()).isEqualTo((areBothUp ? b : a).incarnation());
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {4, 5})
-    void aRestartedReplicaAsksForAnElectionAfterFiveSecondsIfAllNodesSupportIt(int catalogVersion) {
-        c.apply(new Change.CatalogVersionRaised(catalogVersion));
+    @Test
+    void aRestartedReplicaAsksForAnElectionAfterFiveSeconds() {
         adopt(withCandidateC(), c);
         pass(1_000);
         c.declareDown(a.id);
@@ -163,7 +160,7 @@ class RolesTest extends ThreeReplicas {
         assertThat(c.decided().leader()).isEqualTo(a.incarnation());
 
         pass(500);
-        assertThat(c.decided().leader()).isEqualTo((catalogVersion == 5 ? c : a).incarnation());
+        assertThat(c.decided().leader()).isEqualTo(c.incarnation());
     }
 
     @Test

@@ -31,19 +31,6 @@ public final class OptionUpgrade {
 
     private OptionUpgrade() {}
 
-    /** Refuses a change of a queue, or a policy, that a member could not read (406), before it enters the cluster's log. */
-    public static void requireProposable(Command command, ClusterRecord cluster) {
-        QueueChanges.requireProposable(command, cluster);
-        if (command instanceof Command.SetPolicy set) {
-            optionsOf(set.policy())
-                    .filter(option -> !cluster.allKnow(option.rule().version()))
-                    .findFirst()
-                    .ifPresent(option -> {
-                        throw ClusterRecord.unsupported("the policy key " + option.key());
-                    });
-        }
-    }
-
     static void requireValid(Change.QueueDeclared declared, ClusterRecord cluster) {
         ArgumentChecks.requireValid(declared, cluster);
         if (QueueArguments.hasElasticType(declared.arguments())) {

@@ -23,27 +23,12 @@ import java.util.OptionalLong;
 public final class RingUpgrade {
     private RingUpgrade() {}
 
-    /** Refuses a pin, an author, a policy that spreads consumers, or a new ring with a seed (406), before it enters the log of a cluster with an older member. */
-    public static void requireProposable(Command command, Catalog catalog) {
+    /** Refuses a pin or an author (406) in a log entry of a cluster with an older member. */
+    static void requireProposable(Command command, Catalog catalog) {
         if (command instanceof Command.OfPins && !catalog.cluster().allKnow(ClusterRecord.OPERATOR_WEIGHTS)) {
             throw ClusterRecord.unsupported("pinning a weight");
         } else if (command instanceof Command.RecordWeight && !catalog.cluster().allKnow(AuthoredWeightRules.VERSION)) {
             throw ClusterRecord.unsupported("recording the author of a weight");
-        } else if (command instanceof Command.SetPolicy set
-                && hasSpreadKey(set.policy())
-                && !catalog.cluster().allKnow(ClusterRecord.SPREAD_CONSUMERS)) {
-            throw ClusterRecord.unsupported("the policy key " + RingSettings.SPREAD_CONSUMERS);
-        } else if (command instanceof Command.DeclareExchange declare
-                && declare.ignoresSeed()
-                && !catalog.cluster().allKnow(ClusterRecord.IGNORED_SEEDS)) {
-            throw ClusterRecord.unsupported("importing a ring whose " + SEED + " has no effect");
-        } else if (command instanceof Command.DeclareExchange declare
-                && asksForSeed(declare)
-                && !catalog.cluster().allKnow(ClusterRecord.HASH_SEEDS)) {
-            VirtualHost vhost = catalog.vhost(declare.vhost());
-            if (vhost != null && vhost.exchange(declare.name()) == null) {
-                throw ClusterRecord.unsupported("the argument " + SEED);
-            }
         }
     }
 

@@ -25,7 +25,7 @@ public record Subscription(
         int priority,
         MemberOptions member,
         long worker) {
-    /** Also the worker of a shovel, and of a consumer on a node or router of release 1.0.0 or earlier. They count as one worker. */
+    /** Also the worker of a shovel. All shovels count as one worker. */
     public static final long NO_WORKER = 0;
 
     /**

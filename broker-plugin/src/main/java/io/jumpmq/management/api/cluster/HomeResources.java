@@ -40,11 +40,6 @@ public final class HomeResources {
         MemberState to = ClusterDocuments.named(node.cluster(), call.json().requiredText("node"));
         if (!to.isReachable()) {
             throw HttpError.badRequest(unreachable(to));
-        } else if (!node.broker().catalog().cluster().replicates()
-                && !to.member().id().equals(queue.leaderNode().node())) {
-            throw HttpError.badRequest(
-                    queue + " cannot move until all nodes of the cluster run this version or a later one:"
-                            + " finish the upgrade first");
         }
         call.carryOut(
                 new Command.MoveQueue(vhost.name(), queue.name(), to.member().id()));
@@ -73,7 +68,6 @@ public final class HomeResources {
                 Map<Object, @Nullable Object> map = new LinkedHashMap<>();
                 map.put("vhost", queue.get("vhost"));
                 map.put("name", queue.get("name"));
-                map.put("to", queue.get("node")); // A node of an earlier release reports the target only in this field.
                 map.putAll(move);
                 moves.add(map);
             }

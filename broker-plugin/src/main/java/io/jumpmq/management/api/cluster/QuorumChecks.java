@@ -51,8 +51,6 @@ public final class QuorumChecks {
         ReplicaHealth health = new ReplicaHealth(node);
         NodeAvailability agreed = node.broker().catalog().cluster().availability();
         Predicate<NodeId> stays = id -> !id.equals(self) && health.isOnline(id) && agreed.isEligible(id);
-        // Quorum queues that are not replicated yet are skipped. They cannot gain a replica until a rolling upgrade has
-        // brought replication to all nodes, so failing the check for them would stall that upgrade.
         List<QueueRecord> queues =
                 QueueSelection.quorumQueues(node.broker().catalog().vhosts(), queue -> {
                     ReplicaSet set = queue.replicas();

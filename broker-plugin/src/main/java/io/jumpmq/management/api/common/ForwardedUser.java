@@ -14,9 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads the user's identity in a request that one node forwards to another. A user who logged in with an
- * OAuth 2 token is not in the catalog, so the request carries the token's name, tags, scopes and expiry. Such a request
- * omits the field {@code user}, because a node of an earlier release would answer with the rights of a catalog user of
- * that name.
+ * OAuth 2 token is not in the catalog, so the request carries the token's name, tags, scopes and expiry.
  */
 final class ForwardedUser {
     private static final String USER = "user";

@@ -1,6 +1,5 @@
 package io.jumpmq.management.api.common;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.cluster.MemberState;
@@ -84,18 +83,6 @@ public final class LeaderRequests {
         };
     }
 
-    /** Refuses a feature while the queue's leader runs a release that does not know this catalog version. */
-    public void requireLeaderKnows(int catalogVersion, String feature, Call call) {
-        ClusterRecord cluster = node.broker().catalog().cluster();
-        NodeId leader = leaderNode(call);
-        if (cluster.member(leader) != null
-                && cluster.versionOf(leader) < catalogVersion
-                && !leader.equals(node.cluster().self())) {
-            throw HttpError.badRequest(
-                    feature + " is not supported by the node that leads the queue: finish the upgrade first");
-        }
-    }
-
     /** Reads the system clock of the queue's leader, or that of this node if the leader cannot answer. */
     public long wallMillis(Call call) {
         try {
@@ -105,7 +92,7 @@ public final class LeaderRequests {
                             call.withoutQuery().withoutBody())
                     .map(answer -> ((Number) Objects.requireNonNull(answer.document())).longValue())
                     .orElseGet(node.clock()::wallMillis);
-        } catch (HttpError | AmqpException e) { // The leader is down, or runs 0.5.0 or earlier.
+        } catch (HttpError | AmqpException e) { // The leader is down.
             return node.clock().wallMillis();
         }
     }

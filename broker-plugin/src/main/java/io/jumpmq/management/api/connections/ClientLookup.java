@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks all nodes and routers which of their connections have a queue's consumers and deliveries, because the queue's leader
- * does not know that. A node of release 0.5.0 or earlier reports none.
+ * does not know that.
  */
 public final class ClientLookup {
     private static final String PART = "clients of a queue";

@@ -105,13 +105,10 @@ public final class MemberResources {
     private Answer withConnections(Call call, Answer ofLeader) {
         Map<String, @Nullable Object> document = Listing.map(ofLeader.document());
         List<Map<String, @Nullable Object>> members = Listing.maps(document.get("members"));
-        Object verdict = document.get("verdict");
         if (!members.isEmpty()) {
             members.forEach(clients.find(call, List.of())::addToMember);
         }
-        if (verdict != null) { // The first releases have none.
-            VerdictDocument.nameConnection(Listing.map(verdict), members);
-        }
+        VerdictDocument.nameConnection(Listing.map(document.get("verdict")), members);
         return Answer.of(document);
     }
 

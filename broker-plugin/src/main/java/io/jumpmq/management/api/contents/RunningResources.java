@@ -34,9 +34,6 @@ public final class RunningResources {
     /** Only this many of the oldest deliveries can be listed. */
     private static final int MAX_LISTED = 1_000;
 
-    /** The first catalog version whose nodes have the list. */
-    private static final int FIRST_VERSION = 9;
-
     private static final String DELIVERIES = "deliveries";
     private static final String POSITION = "position";
 
@@ -57,7 +54,6 @@ public final class RunningResources {
         QueueSelection.requireReadable(call);
         long offset = call.number("offset", 0, 0, MAX_LISTED - 1);
         long count = call.number("count", MAX_LISTED, 1, MAX_LISTED);
-        leaders.requireLeaderKnows(FIRST_VERSION, "listing running deliveries", call);
         Map<String, @Nullable Object> document =
                 Listing.map(onLeader.apply(call).document());
         List<Map<String, @Nullable Object>> rows = Listing.maps(document.get(DELIVERIES));

@@ -1,6 +1,5 @@
 package io.jumpmq.management.api.contents;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.TenantOverride;
@@ -110,11 +109,7 @@ public final class TenantResources {
         boolean wasPaused = before.rulesOf(tenant).pausedUntilMillis() > nowOfPauses(call);
         List<TenantOverride> resumed =
                 List.of(new TenantOverride(tenant, TenantOverride.Rule.PAUSE, TenantOverride.UNSET));
-        if (node.broker().catalog().cluster().allKnow(ClusterRecord.DELIVERY_REQUESTS)) {
-            carryOut(call, resumed, END_BACK_OFF, this::endBackOff, tenant);
-        } else {
-            carryOut(call, resumed);
-        }
+        carryOut(call, resumed, END_BACK_OFF, this::endBackOff, tenant);
         return Answer.of(Map.of("was_paused", wasPaused));
     }
 

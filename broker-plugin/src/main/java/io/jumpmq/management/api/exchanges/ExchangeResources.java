@@ -107,8 +107,7 @@ public final class ExchangeResources {
                 exchange.policy().policy() == null
                         ? null
                         : exchange.policy().policy().name());
-        Documents.ignored(
-                map, IgnoredSettings.of(exchange, node.broker().catalog().cluster()));
+        Documents.ignored(map, IgnoredSettings.of(exchange));
         Documents.conflicts(map, PolicyConflict.of(exchange));
         QueueRecord holding = exchange.holdingQueue();
         if (holding != null) {

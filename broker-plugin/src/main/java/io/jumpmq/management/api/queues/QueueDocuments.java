@@ -91,9 +91,8 @@ public final class QueueDocuments {
         for (int i = 0; i < left.size(); i++) {
             told.put(name(left.get(i)), own.get(i));
         }
-        ReplicaHealth health = new ReplicaHealth(node);
         return queues.stream()
-                .map(queue -> completed(queue, told.getOrDefault(name(queue), Map.of()), health))
+                .map(queue -> completed(queue, told.getOrDefault(name(queue), Map.of())))
                 .toList();
     }
 
@@ -111,24 +110,15 @@ public final class QueueDocuments {
 
     /**
      * Completes a queue's document if it came from another node. It adds {@code lag}, which describes this node's
-     * publishes that are still waiting for the queue's leader. It also adds the replica fields if the other node runs
-     * an earlier release that omits them.
+     * publishes that are still waiting for the queue's leader.
      */
-    private Map<String, @Nullable Object> completed(
-            QueueRecord queue, Map<String, @Nullable Object> document, ReplicaHealth health) {
+    private Map<String, @Nullable Object> completed(QueueRecord queue, Map<String, @Nullable Object> document) {
         if (node.broker().queues().runs(queue)) {
             return document;
         }
         Map<String, @Nullable Object> map = new LinkedHashMap<>(document);
         map.put("lag", ClusterDocuments.lag(queue.port().lag()));
-        if (queue.settings().quorum() && !map.containsKey(ReplicaDocuments.REPLICATION)) {
-            replicas(health, queue).addTo(map);
-        }
         return map;
-    }
-
-    private ReplicaDocuments replicas(ReplicaHealth health, QueueRecord queue) {
-        return new ReplicaDocuments(health, node.broker().queues().placement().replication(), queue);
     }
 
     private static List<String> name(QueueRecord queue) {
@@ -199,7 +189,7 @@ public final class QueueDocuments {
                             .map(Documents::effective)
                             .toList());
         }
-        replicas(health, queue).addTo(map);
+        new ReplicaDocuments(health, node.broker().queues().placement().replication(), queue).addTo(map);
         addState(map, queue, stat, figures);
         addVerdict(map, queue, stat == null ? null : queue.port().elasticFigures(), figures, isUnserved);
         if (stat != null) {

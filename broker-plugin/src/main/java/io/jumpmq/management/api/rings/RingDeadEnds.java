@@ -27,7 +27,6 @@ import java.util.stream.Stream;
  * its {@link RingTraffic#part}. Not thread-safe.
  */
 final class RingDeadEnds {
-    /** Releases up to 0.6.0 omit it. */
     static final String FIELD = "dead_ends";
 
     /** The kind of the ring's warning, and of its worst problem. */
@@ -111,7 +110,7 @@ final class RingDeadEnds {
         }
     }
 
-    /** The nodes and routers that are silent or too old to count such messages. None for a ring that has only queues. */
+    /** The nodes and routers that are silent. None for a ring that has only queues. */
     List<String> uncounted() {
         return List.copyOf(uncounted);
     }

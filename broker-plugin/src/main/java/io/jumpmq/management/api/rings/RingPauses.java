@@ -64,7 +64,7 @@ public final class RingPauses {
      * What the nodes have reported. It has keys that the user {@linkplain #mayRead may not read}.
      *
      * @param keys the paused keys, starting with those left behind
-     * @param delays the long delays, which a node of an earlier release does not report
+     * @param delays the long delays
      * @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable
      */
     record Survey(List<PausedKey> keys, List<Delay> delays, List<QueueRecord> failingOver) {}

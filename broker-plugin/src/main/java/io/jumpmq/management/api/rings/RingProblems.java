@@ -51,9 +51,6 @@ final class RingProblems {
 
     private final Set<NodeId> silent = new HashSet<>();
 
-    /** The nodes of earlier releases that may have left out a critical row. */
-    private final Set<NodeId> truncated = new HashSet<>();
-
     /** The nodes and routers that have reported no backlogs and dead ends, with their names. */
     private final Map<NodeId, String> uncounted = new HashMap<>();
 
@@ -87,15 +84,9 @@ final class RingProblems {
 
     private void add(Part part) {
         Map<String, @Nullable Object> document = Listing.map(part.document());
-        List<Map<String, @Nullable Object>> reported = Listing.maps(document.get(RingProblemsPart.ROWS));
-        reported.forEach(rows::add);
+        Listing.maps(document.get(RingProblemsPart.ROWS)).forEach(rows::add);
         if (part.document() == null) {
             silent.add(sender(part));
-        } else if (Listing.number(document, "omitted") > 0
-                && reported.stream().allMatch(row -> summary(row).has(Severity.CRITICAL))) {
-            truncated.add(sender(part));
-        }
-        if (!document.containsKey(RingProblemsPart.RINGS)) {
             uncounted.put(sender(part), part.from().member().name());
         }
         for (Map<String, @Nullable Object> ring : Listing.maps(document.get(RingProblemsPart.RINGS))) {
@@ -198,13 +189,9 @@ final class RingProblems {
         List<String> gaps = new ArrayList<>();
         leadersAmong(silent, own)
                 .ifPresent(names -> gaps.add("these nodes have not reported their problems: " + names));
-        leadersAmong(truncated, own)
-                .ifPresent(names -> gaps.add(
-                        "these nodes run an earlier release, and have more critical problems than they report: "
-                                + names));
         if (!notCounting.isEmpty()) {
             gaps.add("messages may be lost unseen behind the ring's exchanges, because these nodes or routers are"
-                    + " silent, or run an earlier release: " + String.join(", ", notCounting));
+                    + " silent: " + String.join(", ", notCounting));
         }
         return gaps;
     }

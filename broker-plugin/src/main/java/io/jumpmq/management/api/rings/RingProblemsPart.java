@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One node's contribution to {@link RingProblems}. It is the node's part of the list of problems, asked for with the parameter
- * {@link #RINGS}. Releases up to 1.0.0 ignore that parameter, and answer with their most serious rows of any object.
+ * {@link #RINGS}.
  *
  * <p>If the request's path names a ring, the part has all rows of that ring. Otherwise it has the most serious row of each ring.
  */

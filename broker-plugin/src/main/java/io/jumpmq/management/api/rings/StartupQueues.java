@@ -35,7 +35,7 @@ final class StartupQueues {
         return all;
     }
 
-    /** The sorted names from all parts. A node of an earlier release reports none. */
+    /** The sorted names from all parts.  */
     static List<String> in(List<ScatterGather.Part> parts) {
         return parts.stream()
                 .flatMap(part -> Listing.map(part.document()).get(FIELD) instanceof List<?> queues

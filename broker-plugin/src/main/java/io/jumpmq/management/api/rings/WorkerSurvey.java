@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the {@link RingWorkers} of one ring, for one request. Each node and router adds a {@link WorkersPart} to its report of the
- * ring's traffic, so that a silent node causes no further wait. Releases up to 1.0.0 add none.
+ * ring's traffic, so that a silent node causes no further wait.
  */
 final class WorkerSurvey {
     /** The query parameter that asks for the part, and the field that has it. */
@@ -122,7 +122,7 @@ final class WorkerSurvey {
         Map<String, Integer> byName = new LinkedHashMap<>();
         weights.forEach((queue, weight) -> byName.put(queue.name(), weight));
         WorkerShares shares = new WorkerShares(byName, bucketCount, parts);
-        // The missing workers could have higher priorities, and a cluster with an earlier release refuses the policy.
+        // The missing workers could have higher priorities.
         RingWorkers.Note note = unreported.isEmpty()
                 ? shares.withMostQueues(spread)
                         .flatMap(busiest -> SpreadAdvice.of(call, ring, busiest, weights.size()))

@@ -3,48 +3,40 @@ package io.jumpmq.broker.catalog.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.Policy;
-import io.jumpmq.broker.catalog.codec.FieldCodecs.StoredPolicy;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Routers of earlier releases read a copy of a policy that has only the keys that they know. */
+/** Reads records that release 1.1.0 has written, in which reduced copies precede the policy. */
 class PolicyCodecTest {
-    @Test
-    void eachReleaseFindsItsOwnKeys() {
-        Map<String, Object> definition = Map.of("max-length", 1, "max-unacked", 2, "on-reject", "retry");
-        Policy policy = Policy.of("p", "", Policy.Target.QUEUES, 0, definition, false);
-        byte[] encoded = ChangeCodec.encode(new Change.PolicySet("/", policy));
-
-        ByteBuf older = Unpooled.wrappedBuffer(encoded);
-        older.readByte(); // The change's tag.
-        FieldCodecs.TEXT.read(older);
-        assertThat(StoredPolicy.CODEC.read(older).definition()).containsOnlyKeys("max-length");
-        assertThat(older.readBoolean()).isTrue();
-        assertThat(StoredPolicy.CODEC.read(older).definition()).containsOnlyKeys("max-length", "max-unacked");
-        Change.PolicySet decoded = (Change.PolicySet) ChangeCodec.decode(ByteBuffer.wrap(encoded));
-        assertThat(decoded.policy().definition()).containsOnlyKeys(definition.keySet());
+    private static Map<String, Object> definitionIn(String hex) {
+        Change decoded = ChangeCodec.decode(ByteBuffer.wrap(HexFormat.of().parseHex(hex)));
+        return ((Change.PolicySet) decoded).policy().definition();
     }
 
     @Test
-    void aRouterOfRelease100StopsBeforeTheExpectedWait() {
-        Map<String, Object> definition = Map.of("on-reject", "retry", "expected-wait", 60_000);
-        Policy policy = Policy.of("p", "", Policy.Target.QUEUES, 0, definition, false);
-        byte[] encoded = ChangeCodec.encode(new Change.PolicySet("/", policy));
+    void thePolicyIsTheLastOfThreeCopies() {
+        String stored =
+                "0e000000012f00000001700000000000000006515545554553000000000000000000000000140a6d61782d6c656e6774"
+                        + "686c00000000000000010100000001700000000000000006515545554553000000000000000000000000290a6d61782d"
+                        + "6c656e6774686c00000000000000010b6d61782d756e61636b65646c0000000000000002010000000170000000000000"
+                        + "00065155455545530000000000000000000000003d0a6d61782d6c656e6774686c00000000000000010b6d61782d756e"
+                        + "61636b65646c0000000000000002096f6e2d72656a65637453000000057265747279";
 
-        ByteBuf older = Unpooled.wrappedBuffer(encoded);
-        older.readByte(); // The change's tag.
-        FieldCodecs.TEXT.read(older);
-        Policy copy;
-        do {
-            copy = StoredPolicy.CODEC.read(older);
-            assertThat(copy.definition()).doesNotContainKey("expected-wait");
-        } while (older.readBoolean());
-        assertThat(copy.definition()).containsOnlyKeys("on-reject");
-        Change.PolicySet decoded = (Change.PolicySet) ChangeCodec.decode(ByteBuffer.wrap(encoded));
-        assertThat(decoded.policy().definition()).containsOnlyKeys(definition.keySet());
+        assertThat(definitionIn(stored)).containsOnlyKeys("max-length", "max-unacked", "on-reject");
+    }
+
+    @Test
+    void thePolicyIsTheLastOfFourCopies() {
+        String stored =
+                "0e000000012f00000001700000000000000006515545554553000000000000000000000000170a71756575652d6d6f64"
+                        + "65530000000764656661756c740100000001700000000000000006515545554553000000000000000000000000150b6d"
+                        + "61782d756e61636b65646c00000000000000020100000001700000000000000006515545554553000000000000000000"
+                        + "000000290b6d61782d756e61636b65646c0000000000000002096f6e2d72656a65637453000000057265747279000100"
+                        + "000001700000000000000006515545554553000000000000000000000000400d65787065637465642d776169746c0000"
+                        + "00000000ea600b6d61782d756e61636b65646c0000000000000002096f6e2d72656a65637453000000057265747279";
+
+        assertThat(definitionIn(stored)).containsOnlyKeys("max-unacked", "on-reject", "expected-wait");
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param connections the workers, the largest share first
  * @param connectionsOmitted the number of further workers
  * @param ownConnectionsOnly whether the user may see only their own connections
- * @param unreportedNodes the nodes and routers that are silent or run an earlier release. Their workers are missing, and so are the
+ * @param unreportedNodes the nodes and routers that are silent. Their workers are missing, and so are the
  *     queues that they lead
  * @param note null unless one worker has most of the queues, and spreading the consumers would change that
  */
