@@ -2,7 +2,9 @@ package io.jumpmq.app;
 
 import io.jumpmq.broker.ShovelWorkers.State;
 import io.jumpmq.broker.ShovelWorkers.Status;
+import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.Shovels;
 import io.jumpmq.config.Options;
@@ -10,6 +12,7 @@ import io.jumpmq.management.node.Node;
 import io.jumpmq.security.Authenticator;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.session.amqp091.Utf8Properties;
+import io.jumpmq.transport.shovel.RemoteBuffer;
 import io.jumpmq.transport.shovel.RemoteEndpoint;
 import io.jumpmq.transport.shovel.ShovelMemory;
 import io.jumpmq.value.AmqpException;
@@ -17,41 +20,42 @@ import io.jumpmq.value.ReplyCode;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Gives a node's shovels their log and their connections to other brokers. */
-final class ShovelWiring {
+final class ShovelWiring implements Endpoint.Connector {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
 
-    private ShovelWiring() {}
+    private final JumpMq.Builder settings;
+    private final Node node;
+    private final ShovelMemory memory;
+    private final Set<Shovel> withOneConsumer =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    private ShovelWiring(JumpMq.Builder settings, Node node) {
+        this.settings = settings;
+        this.node = node;
+        this.memory = new ShovelMemory(node.memory());
+    }
 
     static Shovels attach(JumpMq.Builder settings, Node node, Authenticator authenticator) {
-        ShovelMemory memory = new ShovelMemory(node.memory());
-        Set<Shovel> withOneConsumer = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
-        Endpoint.Connector remote =
-                (request, owner) -> connect(settings, node, memory, withOneConsumer, request, owner);
+        Endpoint.Connector remote = new ShovelWiring(settings, node);
         return Shovels.attach(
                 node.broker(),
                 new Shovels.Wiring(authenticator, remote, BasicFormat.INSTANCE, node::clusterName, ShovelWiring::log));
     }
 
-    private static Endpoint connect(
-            JumpMq.Builder settings,
-            Node node,
-            ShovelMemory memory,
-            Set<Shovel> withOneConsumer,
-            Endpoint.Request request,
-            Endpoint.Owner owner) {
+    @Override
+    public Endpoint open(Endpoint.Request request, Endpoint.Owner owner) {
         if (!settings.shovelsConnect) {
             throw new AmqpException(
                     ReplyCode.NOT_ALLOWED,
                     "outgoing connections are turned off by " + Options.SHOVEL_CONNECTIONS.key());
         }
-        try {
-            Class.forName("com.rabbitmq.client.ConnectionFactory");
-        } catch (ClassNotFoundException e) {
+        if (!hasClientLibrary()) {
             throw new AmqpException(
                     ReplyCode.NOT_IMPLEMENTED, "a URI with a host needs com.rabbitmq:amqp-client on the class path");
         }
@@ -62,7 +66,34 @@ final class ShovelWiring {
                 request,
                 owner,
                 new RemoteEndpoint.Wiring(
-                        BasicFormat.INSTANCE, Utf8Properties::of, Math.toIntExact(maxBytes), memory, withOneConsumer));
+                        BasicFormat.INSTANCE,
+                        Utf8Properties::of,
+                        Math.toIntExact(maxBytes),
+                        memory,
+                        withOneConsumer,
+                        founder()));
+    }
+
+    @Override
+    public CompletableFuture<?> releaseBuffer(Endpoint.Request request, boolean keepsMessages) {
+        return settings.shovelsConnect && hasClientLibrary()
+                ? new RemoteBuffer(request, founder()).release(keepsMessages)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private static boolean hasClientLibrary() {
+        try {
+            Class.forName("com.rabbitmq.client.ConnectionFactory");
+            return true;
+        } catch (ClassNotFoundException e) {
+            return false;
+        }
+    }
+
+    /** A standalone node counts as the founder, so that its shovels keep their buffers when it becomes a cluster. */
+    private NodeId founder() {
+        Change.ClusterFounded founded = node.broker().catalog().cluster().founded();
+        return founded == null ? node.broker().incarnation().node() : founded.founder();
     }
 
     private static void log(Shovel shovel, Status status) {
@@ -72,6 +103,9 @@ final class ShovelWiring {
                     .distinct()
                     .collect(Collectors.joining(", "));
             LOG.info("{} is running{}", shovel, ignored.isEmpty() ? "" : "; it ignores the URI parameters " + ignored);
+            if (!status.warning().isEmpty()) {
+                LOG.warn("{}: {}", shovel, status.warning());
+            }
         } else {
             int delay = shovel.settings().reconnectDelaySeconds();
             String next =

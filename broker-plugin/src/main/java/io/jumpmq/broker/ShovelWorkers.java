@@ -42,6 +42,7 @@ public interface ShovelWorkers {
      * The status of a worker.
      *
      * @param reason why it terminated, or what it waits for in the state {@code FLOW}, without passwords; otherwise empty
+     * @param warning why its source can lose messages; otherwise empty
      * @param sinceMillis when it entered this state, since 1970
      * @param sourceUri the index of the URI in use, among those of the source
      * @param targetUri the same for the destination
@@ -52,6 +53,7 @@ public interface ShovelWorkers {
     record Status(
             State state,
             String reason,
+            String warning,
             long sinceMillis,
             int sourceUri,
             int targetUri,

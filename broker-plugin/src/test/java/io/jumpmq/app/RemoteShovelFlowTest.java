@@ -510,15 +510,6 @@ class RemoteShovelFlowTest {
     }
 
     @Test
-    void theQueueArgumentsDoNotApplyToTheTemporaryQueueOfAnExchange() throws Exception {
-        ShovelSite.declare(here.api, uri(therePort), "amqp://", """
-            'src-exchange': 'amq.fanout', 'src-queue-args': {'x-queue-type': 'quorum'}, 'dest-queue': 'b'""");
-        here.awaitStatus("state", "running");
-        there.publish("amq.fanout", "", 0, 1);
-        assertThat(here.take("b", 1)).containsExactly(0);
-    }
-
-    @Test
     void aPredeclaredQueueMustExistButNeedsNoPermissionToConfigureIt() throws Exception {
         there.api.put("users/writer", "{\"password\": \"p\", \"tags\": \"\"}").expect(201);
         there.api.put("permissions/%2F/writer", "{\"configure\": \"\", \"write\": \".*\", \"read\": \"\"}");

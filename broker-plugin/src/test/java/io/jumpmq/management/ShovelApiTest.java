@@ -11,7 +11,6 @@ import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
-import io.jumpmq.management.http.Json;
 import io.jumpmq.security.LoginGuard;
 import java.nio.file.Path;
 import java.util.List;
@@ -360,19 +359,6 @@ class ShovelApiTest {
         assertThat(log.toString().contains(warning)).isEqualTo(warns);
         assertThat(importing("", keys).path("warnings").toString().contains(warning))
                 .isEqualTo(warns);
-    }
-
-    @Test
-    void aSourceExchangeInAnotherBrokerGetsAWarningThatNamesTheRemedy() {
-        String warning = "bind a durable queue to the exchange there, and use src-queue";
-        String keys = "'src-uri': '" + uriWithPassword() + "', 'src-exchange': 'amq.fanout', 'dest-queue': 'b'";
-        String value = Json.node(definition(keys)).get("value").toString();
-
-        assertThat(ctl("set_parameter", "shovel", "s", value).err()).contains(warning);
-        assertThat(log.toString()).contains(warning);
-        assertThat(admin.get(STATUS).json().path("warning").asText()).contains(warning);
-        assertThat(importing("", keys).path("warnings").toString()).contains(warning);
-        assertThat(ctl("set_parameter", "shovel", "s", value("amqp://")).err()).isEmpty();
     }
 
     @Test

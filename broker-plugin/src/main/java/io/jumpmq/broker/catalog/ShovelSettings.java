@@ -5,7 +5,6 @@ import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.MessageProperties;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -115,16 +114,6 @@ public record ShovelSettings(Source source, Target target, AckMode ackMode, int 
      */
     public boolean mayDiscard() {
         return !target.isMandatory() && target.end().queue() == null;
-    }
-
-    /** What the user who declares the shovel must know about messages that it can miss. */
-    public Optional<String> warning() {
-        return source.end().exchange() == null || source.end().uris().stream().allMatch(ShovelUri::isLocal)
-                ? Optional.empty()
-                : Optional.of(
-                        "its src-exchange is in another broker, so it misses the messages that are published while it"
-                                + " is disconnected, and loses those that wait for it when its connection ends: bind a durable"
-                                + " queue to the exchange there, and use src-queue");
     }
 
     /** The URIs of both ends. */

@@ -7,6 +7,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.transfer.Transfer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** A shovel's source or destination, opened with one of its URIs. Use it only on the loop of the shovel's worker. */
@@ -20,6 +21,16 @@ public interface Endpoint {
          * @throws AmqpException if the URI cannot be used
          */
         Endpoint open(Request request, Owner owner);
+
+        /**
+         * Unbinds and deletes the queue in which another broker has collected the messages of this source exchange.
+         *
+         * @param keepsMessages whether a queue that has messages is only unbound
+         * @return completes normally when that is done or has failed
+         */
+        default CompletableFuture<?> releaseBuffer(Request request, boolean keepsMessages) {
+            return CompletableFuture.completedFuture(null);
+        }
     }
 
     /**
@@ -68,6 +79,11 @@ public interface Endpoint {
      * The name of the JumpMQ cluster to which the open endpoint is connected; empty if the broker is another product.
      */
     String cluster();
+
+    /** Why this open source can lose messages, and what to do about it; empty if it cannot. */
+    default String warning() {
+        return "";
+    }
 
     /** Whether a resource alarm blocks publishing to this destination, or this source waits for memory. */
     boolean hasAlarm();

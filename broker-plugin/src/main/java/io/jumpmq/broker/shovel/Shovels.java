@@ -8,6 +8,8 @@ import io.jumpmq.broker.ShovelWorkers;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Shovel;
+import io.jumpmq.broker.catalog.ShovelSettings;
+import io.jumpmq.broker.catalog.ShovelUri;
 import io.jumpmq.broker.catalog.log.CatalogActor;
 import io.jumpmq.broker.catalog.log.CatalogWaits;
 import io.jumpmq.broker.cluster.Member;
@@ -18,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -47,6 +50,9 @@ public final class Shovels implements ShovelWorkers {
             MessageFormat format,
             Supplier<String> clusterName,
             BiConsumer<Shovel, Status> log) {}
+
+    /** How long a shovel's next worker waits for another broker to delete the previous worker's buffer. */
+    private static final long RELEASE_MILLIS = 2_000;
 
     private record Key(String vhost, String name) {
         Key(Shovel shovel) {
@@ -258,11 +264,40 @@ public final class Shovels implements ShovelWorkers {
         if (worker != null && stopping.add(key)) {
             worker.stop(loop);
             worker.stopped()
-                    .thenRun(() -> change(() -> {
-                        workers.remove(key);
-                        stopping.remove(key);
-                    }));
+                    .thenRun(() -> change(() -> releaseRemoteBuffers(worker.shovel())
+                            .thenRun(() -> change(() -> {
+                                workers.remove(key);
+                                stopping.remove(key);
+                            }))));
         }
+    }
+
+    /** Releases the queues in other brokers that a stopped worker has read, unless the stored shovel still reads them. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The futures cannot fail.
+    private CompletableFuture<?> releaseRemoteBuffers(Shovel stopped) {
+        Shovel stored = stopped.replaced(broker.catalog());
+        ShovelSettings settings = stopped.settings();
+        CompletableFuture<?> released = CompletableFuture.allOf(settings.source().end().uris().stream()
+                .filter(uri -> stopped.sourceExchange() != null && !uri.isLocal())
+                .filter(uri -> stored == null
+                        || !readsSameExchange(stored, settings.source().end(), uri))
+                .map(uri -> wiring.remote()
+                        .releaseBuffer(new Endpoint.Request(loop, stopped, settings, true, uri, false), stored != null))
+                .toArray(CompletableFuture<?>[]::new));
+        if (!released.isDone()) {
+            loop.schedule(() -> released.complete(null), RELEASE_MILLIS);
+        }
+        return released;
+    }
+
+    /** Another address may lead to the same broker, so only a different exchange, key or virtual host proves a change. */
+    private static boolean readsSameExchange(Shovel shovel, ShovelSettings.End earlier, ShovelUri uri) {
+        ShovelSettings.End source = shovel.settings().source().end();
+        return Objects.equals(source.exchange(), earlier.exchange())
+                && Objects.requireNonNullElse(source.exchangeKey(), "")
+                        .equals(Objects.requireNonNullElse(earlier.exchangeKey(), ""))
+                && source.uris().stream()
+                        .anyMatch(next -> !next.isLocal() && next.vhost().equals(uri.vhost()));
     }
 
     /** Opens a local or remote endpoint. It runs on a worker's loop. */

@@ -137,11 +137,15 @@ final class Worker implements Transfer.Listener {
         this.reconnects = settings.reconnectDelaySeconds() > 0;
         this.goal = settings.source().deleteAfterCount().orElse(Transfer.UNLIMITED);
         this.status = new Status(
-                State.STARTING, "", nowMillis, 0, 0, 0, 0, settings.source().deleteAfterCount());
+                State.STARTING, "", "", nowMillis, 0, 0, 0, 0, settings.source().deleteAfterCount());
     }
 
     Loop loop() {
         return loop;
+    }
+
+    Shovel shovel() {
+        return shovel;
     }
 
     /** Whether a stored shovel is this worker's, apart from its recorded offset. Any thread may call it. */
@@ -401,6 +405,7 @@ final class Worker implements Transfer.Listener {
         status = new Status(
                 state,
                 state == State.FLOW ? flowReason() : problem,
+                source.isOpen ? source.endpoint().warning() : "",
                 state == before.state() ? before.sinceMillis() : loop.wallMillis(),
                 source.uri,
                 target.uri,

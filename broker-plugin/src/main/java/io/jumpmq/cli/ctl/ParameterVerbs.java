@@ -2,12 +2,8 @@ package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.jumpmq.broker.catalog.ShovelSettings;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
-import io.jumpmq.management.http.Fields;
-import io.jumpmq.management.http.Json;
-import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,20 +55,6 @@ final class ParameterVerbs {
         }
         // A node of release 0.3.0 limits a shovel to an administrator's permissions, unless declared_by is empty.
         ctl.client().put(path(ctl, arguments.get(0), arguments.get(1)), Map.of("value", value, "declared_by", ""));
-        if (arguments.get(0).equals(SHOVEL)) {
-            warnOfShovel(ctl, arguments.get(1), value);
-        }
-    }
-
-    private static void warnOfShovel(CtlCommand ctl, String name, JsonNode value) {
-        ctl.console().flush();
-        try {
-            ShovelSettings.of(new Fields(Json.withoutPairs(value)).table())
-                    .warning()
-                    .ifPresent(warning -> ctl.console().printError("Warning: shovel '" + name + "': " + warning));
-        } catch (AmqpException e) { // Only warn: a newer broker has accepted the shovel.
-            ctl.console().printError("Warning: cannot check shovel '" + name + "': " + e.getMessage());
-        }
     }
 
     private static void clear(CtlCommand ctl, List<String> arguments) {

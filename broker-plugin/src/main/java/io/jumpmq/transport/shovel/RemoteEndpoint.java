@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.ShovelUri;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.dedup.Exemption;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.shovel.Endpoint;
@@ -59,6 +60,9 @@ public final class RemoteEndpoint implements Endpoint {
     private boolean hasAlarm;
     private boolean isLost;
 
+    /** Set by the writer thread if the source exchange is read through a temporary queue. */
+    private volatile String warning = "";
+
     /**
      * What the endpoints of a node share.
      *
@@ -66,13 +70,15 @@ public final class RemoteEndpoint implements Endpoint {
      * @param toUtf8 checks encoded properties, and percent-encodes those that are not UTF-8
      * @param maxBodyBytes the size of the largest message that a source may deliver
      * @param withOneConsumer the shovels whose source has refused a second consumer. Any thread may use the set
+     * @param founder see {@link RemoteBuffer}
      */
     public record Wiring(
             MessageFormat format,
             UnaryOperator<byte[]> toUtf8,
             int maxBodyBytes,
             ShovelMemory memory,
-            Set<Shovel> withOneConsumer) {}
+            Set<Shovel> withOneConsumer,
+            NodeId founder) {}
 
     /**
      * The result of connecting.
@@ -156,35 +162,67 @@ public final class RemoteEndpoint implements Endpoint {
 
     /**
      * Looks up this endpoint's queue, and declares it if it is missing. If the endpoint is a source and names an
-     * exchange, it binds a temporary queue to that exchange. Returns null if the endpoint is a destination exchange, or
+     * exchange, it binds a buffer to that exchange. Returns null if the endpoint is a destination exchange, or
      * a predeclared queue that the user may not look up and whose message count is not needed.
      */
     private AMQP.Queue.@Nullable DeclareOk declare() throws IOException, TimeoutException {
         ShovelSettings.End end = request.end();
         String name = end.queue();
         if (name == null) {
-            return request.isSource() ? bindTemporaryQueue() : null;
+            return request.isSource() ? bindBuffer() : null;
+        } else if (!end.isPredeclared()) {
+            return declareIfMissing(name, PlainValues.of(end.queueArguments()));
         }
-        try (Channel channel = connection.openChannel()) {
-            return channel.queueDeclarePassive(name);
+        try {
+            return lookUp(name);
         } catch (IOException e) {
-            if (end.isPredeclared() && !request.needsBacklog() && isRefusal(e, AMQP.ACCESS_REFUSED)) {
+            if (!request.needsBacklog() && isRefusal(e, AMQP.ACCESS_REFUSED)) {
                 return null;
-            } else if (end.isPredeclared() || !isRefusal(e, AMQP.NOT_FOUND)) {
+            }
+            throw e;
+        }
+    }
+
+    private AMQP.Queue.DeclareOk lookUp(String queue) throws IOException, TimeoutException {
+        try (Channel channel = connection.openChannel()) {
+            return channel.queueDeclarePassive(queue);
+        }
+    }
+
+    private AMQP.Queue.DeclareOk declareIfMissing(String queue, Map<String, @Nullable Object> arguments)
+            throws IOException, TimeoutException {
+        try {
+            return lookUp(queue);
+        } catch (IOException e) {
+            if (!isRefusal(e, AMQP.NOT_FOUND)) {
                 throw e;
             }
         }
         try (Channel channel = connection.openChannel()) {
-            return channel.queueDeclare(name, /* durable= */ true, false, false, PlainValues.of(end.queueArguments()));
+            return channel.queueDeclare(queue, /* durable= */ true, false, false, arguments);
         }
     }
 
-    /** As in RabbitMQ, {@code src-queue-args} do not apply: an exclusive queue cannot be a quorum queue, for one. */
-    private AMQP.Queue.DeclareOk bindTemporaryQueue() throws IOException, TimeoutException {
-        ShovelSettings.End end = request.end();
+    /** A user whose permissions were made for RabbitMQ's shovel may use only server-named queues, and gets a temporary one. */
+    private AMQP.Queue.DeclareOk bindBuffer() throws IOException, TimeoutException {
+        RemoteBuffer buffer = new RemoteBuffer(request, wiring.founder);
+        try {
+            AMQP.Queue.DeclareOk durable = declareIfMissing(buffer.name(), buffer.arguments());
+            try (Channel channel = connection.openChannel()) {
+                buffer.bind(channel, buffer.name());
+            }
+            return durable;
+        } catch (IOException e) {
+            if (!isRefusal(e, AMQP.ACCESS_REFUSED)) {
+                throw e;
+            }
+        }
+        warning = "it reads its src-exchange through a temporary queue, and so loses messages whenever it is"
+                + " disconnected: give its user the permissions to configure, write and read queue '" + buffer.name()
+                + "' in the other broker, and restart the shovel";
         try (Channel channel = connection.openChannel()) {
             AMQP.Queue.DeclareOk temporary = channel.queueDeclare("", false, /* exclusive= */ true, false, Map.of());
-            channel.queueBind(temporary.getQueue(), end.exchange(), Objects.requireNonNullElse(end.exchangeKey(), ""));
+            buffer.bind(channel, temporary.getQueue());
             return temporary;
         }
     }
@@ -195,7 +233,7 @@ public final class RemoteEndpoint implements Endpoint {
                 && close.getReplyCode() == replyCode;
     }
 
-    private static String explain(Throwable failure) {
+    static String explain(Throwable failure) {
         if (failure instanceof ShutdownSignalException signal
                 && signal.getReason() instanceof AMQP.Channel.Close close) {
             return close.getReplyText();
@@ -266,6 +304,11 @@ public final class RemoteEndpoint implements Endpoint {
     @Override
     public String cluster() {
         return Objects.requireNonNull(opened).cluster;
+    }
+
+    @Override
+    public String warning() {
+        return warning;
     }
 
     @Override

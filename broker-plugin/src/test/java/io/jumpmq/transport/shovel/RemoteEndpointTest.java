@@ -15,6 +15,7 @@ import io.jumpmq.broker.flow.MemoryBudget;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Timer;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.shovel.Endpoint;
 import io.jumpmq.broker.shovel.StreamBookmark;
@@ -86,7 +87,12 @@ class RemoteEndpointTest implements LoopThread, Endpoint.Owner, Transfer.Listene
                 loop, shovel, settings, true, settings.uris().get(0), isTakeover);
         ShovelMemory memory = new ShovelMemory(new MemoryBudget(1 << 20, 1 << 20, () -> {}));
         RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(
-                BasicFormat.INSTANCE, Utf8Properties::of, 1 << 20, memory, ConcurrentHashMap.newKeySet());
+                BasicFormat.INSTANCE,
+                Utf8Properties::of,
+                1 << 20,
+                memory,
+                ConcurrentHashMap.newKeySet(),
+                NodeId.of(1, 1));
         loop.submit(endpoint -> endpoint.complete(RemoteEndpoint.open(request, this, wiring)), endpoint);
     }
 

@@ -18,6 +18,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.LoopThread;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.shovel.Endpoint;
@@ -76,8 +77,8 @@ class RemoteTargetTest implements LoopThread, Endpoint.Owner {
         ShovelSettings settings = shovel.settings();
         Endpoint.Request request = new Endpoint.Request(
                 loop, shovel, settings, false, settings.target().end().uris().get(0), false);
-        RemoteEndpoint.Wiring wiring =
-                new RemoteEndpoint.Wiring(BasicFormat.INSTANCE, Utf8Properties::of, MEMORY_BYTES, memory, Set.of());
+        RemoteEndpoint.Wiring wiring = new RemoteEndpoint.Wiring(
+                BasicFormat.INSTANCE, Utf8Properties::of, MEMORY_BYTES, memory, Set.of(), NodeId.of(1, 1));
         endpoint = RemoteEndpoint.open(request, this, wiring);
         runUntil(() -> isOpen);
         target = endpoint.target(false, Delivery::message);

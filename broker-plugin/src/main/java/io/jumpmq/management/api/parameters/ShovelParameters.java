@@ -17,7 +17,6 @@ import io.jumpmq.security.User;
 import io.jumpmq.value.FieldTable;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,8 +65,7 @@ public final class ShovelParameters {
 
     /** The warnings for a shovel that was just declared. */
     public static List<String> warnings(Node node, Shovel declared) {
-        return Stream.concat(declared.settings().warning().stream(), ShovelCycle.warning(node, declared).stream())
-                .toList();
+        return ShovelCycle.warning(node, declared).stream().toList();
     }
 
     /**

@@ -157,7 +157,7 @@ public final class ShovelResources {
         Map<String, Map<String, @Nullable Object>> reported = merged(parts);
         notePausedSources(call, reported.values());
         State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
-        Status unreported = new Status(state, NO_NODE, node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
+        Status unreported = new Status(state, NO_NODE, "", node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
         List<Map<String, @Nullable Object>> documents = new ArrayList<>();
         for (Shovel shovel : shovels) {
             Map<String, @Nullable Object> document = Objects.requireNonNullElseGet(
@@ -263,7 +263,9 @@ public final class ShovelResources {
         if (status.state() != State.TERMINATED && status.state() != State.STARTING) {
             map.put("blocked_status", state);
         }
-        settings.warning().ifPresent(warning -> map.put("warning", warning));
+        if (!status.warning().isEmpty()) {
+            map.put("warning", status.warning());
+        }
         describe(map, "src_", settings.source().end(), status.sourceUri());
         describe(map, "dest_", settings.target().end(), status.targetUri());
         map.put("forwarded", status.forwarded());
