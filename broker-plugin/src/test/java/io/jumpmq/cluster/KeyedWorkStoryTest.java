@@ -26,6 +26,7 @@ class KeyedWorkStoryTest {
             "failures: FATAL",
             "failures in outages",
             "outages without a loss",
+            WorkIncidents.LIMITED_OUTAGES,
             "hangs",
             "dead letters that end HANGING",
             "crashes in a loop",

@@ -28,6 +28,11 @@ final class WorkIncidents {
 
     private record Misbehaviour(Job culprit, List<Job> healthy) {}
 
+    static final String LIMITED_OUTAGES = "outages under a delivery limit";
+
+    /** An outage lasts twice as long as the retries that this limit allows. */
+    private static final int OWN_LIMIT = 12;
+
     private static final int TIMEOUT_MILLIS = 3_000;
     static final int LONG_TIMEOUT_MILLIS = 1_800_000;
     private static final int PAUSE_MILLIS = 15_000;
@@ -55,7 +60,7 @@ final class WorkIncidents {
     void strike(Kind kind) throws IOException {
         ClusteredNode node = standard.begin(kind);
         switch (kind) {
-            case OUTAGE -> outage(node, kind);
+            case OUTAGE -> outageUnderLimit(node);
             case HANG -> hang(node);
             case CRASH_LOOP -> awaitDeadLetter(misbehave(node, Fate.CRASH_LOOP, kind));
             case PAUSE -> pause(node);
@@ -63,6 +68,18 @@ final class WorkIncidents {
             case REJECTS -> rejects(node);
         }
         standard.end();
+    }
+
+    /** An outage, in half of the runs while a policy gives the queue a delivery limit of its own. */
+    private void outageUnderLimit(ClusteredNode node) throws IOException {
+        if (dice.oneIn(2)) {
+            outage(node, Kind.OUTAGE);
+            return;
+        }
+        counts.add(LIMITED_OUTAGES);
+        standard.setPolicy(node, Map.of("delivery-limit", OWN_LIMIT));
+        outage(node, Kind.OUTAGE);
+        standard.setPolicy(standard.recover(), Map.of("consumer-timeout", LONG_TIMEOUT_MILLIS));
     }
 
     /** The service behind the queue's consumers fails. No message may reach the delivery limit because of that. */

@@ -321,7 +321,7 @@ final class WorkLedger {
         String reason = headers.text("x-last-death-reason");
         counts.add("dead letters: " + reason);
         ring.died(job);
-        // A queue with a limit of its own counts every failure, also of a message that it relays into an outage.
+        // Another queue may relay too few keys into an outage to recognize it.
         boolean isExcused = job.hasMetOutage
                 && (job.mayFailAlone || !WorkQueue.STANDARD.equals(headers.text("x-last-death-queue")));
         if (reason.equals("delivery_limit") && !isExcused) {

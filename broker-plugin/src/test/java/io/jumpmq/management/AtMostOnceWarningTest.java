@@ -104,11 +104,17 @@ class AtMostOnceWarningTest extends KeyScenario {
     }
 
     @Test
-    void twoWarningsAreShownTogetherAndLoggedSeparately() throws Exception {
-        declare("both", Map.of("x-queue-type", "elastic", "x-overflow", "drop-head", "x-delivery-limit", 2));
+    void theWarningIsLogged() throws Exception {
+        declare("lossy", Map.of("x-queue-type", "elastic", "x-overflow", "drop-head"));
 
-        assertThat(warning("both")).contains("outage detection is off", LOSSY);
-        assertThat(logged()).anyMatch(line -> line.startsWith("vhost '/': " + LOSSY + "'both'"));
+        assertThat(logged()).anyMatch(line -> line.startsWith("vhost '/': " + LOSSY + "'lossy'"));
+    }
+
+    @Test
+    void replacingAPolicyNamesTheKeysThatItLoses() {
+        assertThat(set("set_policy", "{'dead-letter-exchange': '', 'max-length': 5}"))
+                .isEmpty();
+        assertThat(set("set_policy", "{'max-length': 6}")).contains("no longer sets dead-letter-exchange.");
     }
 
     @ParameterizedTest

@@ -110,7 +110,17 @@ class GiveUpsTest extends KeyScenario {
 
     @Test
     void theDeliveryLimitIsNamedAsTheReason() throws Exception {
-        declare("work", Map.of("x-elastic", true, "x-hash-header", "customer", "x-delivery-limit", 0));
+        declare(
+                "work",
+                Map.of(
+                        "x-elastic",
+                        true,
+                        "x-hash-header",
+                        "customer",
+                        "x-delivery-limit",
+                        0,
+                        "x-outage-detection",
+                        false));
         failAll("work", true);
 
         JsonNode row = await().until(

@@ -183,14 +183,24 @@ public final class QueueArguments {
         // The queue type elastic counts basic.nack as a failure, like basic.reject, but only with the retry type "all".
         // The retry types "failed" and "returned" depend on the difference between the two.
         boolean failsNacks = hasElasticType && type == RetrySettings.Type.ALL;
-        // Users who have set a limit expect every failure to count towards it, unless they ask for outage detection.
-        boolean probes = value(QueueSetting.OUTAGE_DETECTION) instanceof Boolean isOn
-                ? isOn && declared.elastic()
-                : hasElasticType && ownLimit.orElse(Integer.MAX_VALUE) == Integer.MAX_VALUE;
-        RetrySettings.Incidents incidents = new RetrySettings.Incidents(
-                hasElasticType, hasElasticType && ownLimit.isEmpty(), probes, hasElasticType || probes);
-        return new RetrySettings(
-                type, min, given == 0 ? min : Math.max(given, floor), multiplier, pauses, failsNacks, floor, incidents);
+        long max = given == 0 ? min : Math.max(given, floor);
+        return new RetrySettings(type, min, max, multiplier, pauses, failsNacks, floor, incidents(ownLimit));
+    }
+
+    /**
+     * Bad messages in an idle queue look like an outage. Users who have set a limit expect them to reach it, so an outage
+     * then excuses a message only for a while, unless they have asked for outage detection.
+     */
+    private RetrySettings.Incidents incidents(OptionalInt ownLimit) {
+        Object detection = value(QueueSetting.OUTAGE_DETECTION);
+        boolean isAskedFor = Boolean.TRUE.equals(detection) && declared.elastic();
+        boolean isLimited = declared.elastic() && ownLimit.orElse(Integer.MAX_VALUE) < Integer.MAX_VALUE;
+        return new RetrySettings.Incidents(
+                hasElasticType,
+                hasElasticType && ownLimit.isEmpty(),
+                isAskedFor || (detection == null && (hasElasticType || isLimited)),
+                hasElasticType || isAskedFor,
+                detection == null && isLimited);
     }
 
     private DeliveryLimits limits(QueueSetting rate, QueueSetting maxUnacked) {

@@ -1,12 +1,12 @@
 package io.jumpmq.management.definitions;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.jumpmq.broker.catalog.AtMostOnceWarning;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.LocatorArgument;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.parameters.MissingReplicas;
 import io.jumpmq.management.api.parameters.PolicyResources;
@@ -73,22 +73,23 @@ final class PolicyImport {
         return keys.stream().filter(definition::has).toList();
     }
 
-    /** Whether one of the file's policies gets this warning on a queue's behalf. */
-    boolean covers(QueueWarning warning, QueueRecord queue) {
+    /** Whether one of the file's policies gets the {@link AtMostOnceWarning} on a queue's behalf. */
+    boolean warnsOfAtMostOnce(QueueRecord queue) {
         return policies.getOrDefault(queue.vhost(), Map.of()).keySet().stream()
-                .anyMatch(policy -> warning.isCausedBy(policy, queue));
+                .anyMatch(policy -> AtMostOnceWarning.isCausedBy(policy, queue));
     }
 
     /**
-     * Warns of policies that match the same objects, so that only one of them applies, and of each {@link
-     * QueueWarning}. This runs after the import's commands, because only the catalog knows what the policies match.
+     * Warns of policies that match the same objects, so that only one of them applies, and gives the {@link
+     * AtMostOnceWarning}. This runs after the import's commands, because only the catalog knows what the policies match.
      */
     private void warnOfMatches(String name, Map<Policy, ImportElement> elements) {
         VirtualHost vhost = plan.catalog().vhost(name);
         if (vhost == null) {
             return;
         }
-        elements.forEach((policy, element) -> QueueWarning.allOf(vhost, policy).ifPresent(element::warn));
+        elements.forEach(
+                (policy, element) -> AtMostOnceWarning.of(vhost, policy).ifPresent(element::warn));
         for (PolicyConflict conflict : PolicyConflict.in(vhost)) {
             ImportElement element = elements.getOrDefault(conflict.displaced(), elements.get(conflict.applied()));
             if (element != null) {

@@ -3,12 +3,12 @@ package io.jumpmq.management.definitions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.ArgumentChecks;
+import io.jumpmq.broker.catalog.AtMostOnceWarning;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.contents.MemberResources;
@@ -92,8 +92,8 @@ final class QueueImport {
         MissingReplicas.of(arguments, plan.nodes()).ifPresent(element::warn);
         element.warn(IgnoredSettings.ofQueue(arguments));
         element.warnAfterwards(now -> Optional.ofNullable(now.queue(queue.name()))
-                .filter(imported -> !policies.covers(QueueWarning.AT_MOST_ONCE, imported))
-                .flatMap(QueueWarning.AT_MOST_ONCE::of));
+                .filter(imported -> !policies.warnsOfAtMostOnce(imported))
+                .flatMap(AtMostOnceWarning::of));
     }
 
     /**

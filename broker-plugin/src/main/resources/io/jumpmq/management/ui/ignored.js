@@ -13,7 +13,7 @@ export function ignoredNotes(object) {
 /** One of the broker's warnings as a sentence. */
 export const sentence = message => `${message[0].toUpperCase()}${message.slice(1)}.`;
 
-/** The warning for a queue or a policy whose settings turn off outage detection or at-least-once dead-lettering. */
+/** The warning for a queue or a policy whose settings turn off at-least-once dead-lettering. */
 export const protectionNote = object => object.warning && warning("protection", "Warning:", sentence(object.warning));
 
 /** One warning for each pair of policies of which one displaces the other, for a queue, an exchange or a policy. */

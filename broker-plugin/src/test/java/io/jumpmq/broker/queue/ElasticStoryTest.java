@@ -50,6 +50,23 @@ class ElasticStoryTest {
         runUnderBacklogs(Seeds.from(1, 40));
     }
 
+    @Test
+    @Tag("story")
+    void onlyPoisonMessagesReachADeliveryLimitForOneSeed() {
+        Seeds.one().run(LimitStory::new);
+    }
+
+    @Test
+    @Tag("slow")
+    void onlyPoisonMessagesReachADeliveryLimit() {
+        Seeds.from(1, 100)
+                .run(
+                        LimitStory::new,
+                        counts -> assertThat(
+                                        List.of(LimitStory.OUTAGES, LimitStory.FALSE_OUTAGES, LimitStory.FEW_POISON))
+                                .allMatch(event -> counts.of(event) > 0));
+    }
+
     @SuppressWarnings("SystemOut")
     private static void runUnderBacklogs(Seeds seeds) {
         seeds.run(OvertakingStory::new, counts -> {

@@ -35,6 +35,7 @@ class OrderlyStopTest extends FailoverScenario {
         all.put("x-queue-type", type);
         if (type.equals("elastic")) {
             all.putAll(Map.of("x-hash-header", "key", "x-delayed-retry-min", 60_000));
+            all.put("x-outage-detection", false); // It would excuse a first failure while other keys are in flight.
         }
         cluster.declare(LEADER, Q, false, all);
     }

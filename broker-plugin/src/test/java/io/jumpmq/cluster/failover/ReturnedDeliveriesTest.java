@@ -29,7 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReturnedDeliveriesTest extends FailoverScenario {
     private static final String DEAD = "dead";
     private static final Map<String, Object> PLAIN = Map.of();
-    private static final Map<String, Object> ELASTIC = Map.of("x-elastic", true, "x-hash-header", "key");
+    private static final Map<String, Object> ELASTIC =
+            Map.of("x-elastic", true, "x-hash-header", "key", "x-outage-detection", false);
     private static final Map<String, Object> RETRY =
             Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 600_000);
 

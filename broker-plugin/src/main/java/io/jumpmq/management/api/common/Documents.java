@@ -1,5 +1,6 @@
 package io.jumpmq.management.api.common;
 
+import io.jumpmq.broker.catalog.AtMostOnceWarning;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.EffectiveSetting;
@@ -8,7 +9,6 @@ import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.security.Permission;
@@ -136,7 +136,7 @@ public final class Documents {
         document.put("effective_policy_definition", effective);
         ignored(document, ignored);
         conflicts(document, PolicyConflict.of(queue));
-        QueueWarning.allOf(queue).ifPresent(warning -> document.put("warning", warning));
+        AtMostOnceWarning.of(queue).ifPresent(warning -> document.put("warning", warning));
     }
 
     public static Map<String, @Nullable Object> permission(String user, String vhost, Permission permission) {

@@ -2,6 +2,7 @@ package io.jumpmq.management.api.parameters;
 
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.BrokerListener;
+import io.jumpmq.broker.catalog.AtMostOnceWarning;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -10,7 +11,6 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.value.FieldTable;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Logs a warning about each setting that has no effect: once per object for an argument, and once per policy for a
  * policy key. A policy that does not apply because another matching policy takes precedence is reported once per pair
  * of policies. Automatic acknowledgement on an elastic queue is reported too, because it breaks per-key ordering,
- * and so is each {@link QueueWarning}. Thread-safe.
+ * and so is each {@link AtMostOnceWarning}. Thread-safe.
  */
 public final class IgnoredSettingsLog implements BrokerListener {
     private static final Logger LOG = LoggerFactory.getLogger("jumpmq.server");
@@ -58,11 +58,9 @@ public final class IgnoredSettingsLog implements BrokerListener {
     public void queueDeclared(QueueRecord queue) {
         report(queue.vhost(), queue, IgnoredSettings.of(queue));
         reportConflicts(queue.vhost(), PolicyConflict.of(queue));
-        for (QueueWarning warning : QueueWarning.values()) {
-            warning.of(queue)
-                    .map(text -> "vhost '" + queue.vhost() + "': " + text)
-                    .ifPresent(line -> warn(line, warning.name(), line));
-        }
+        AtMostOnceWarning.of(queue)
+                .map(text -> "vhost '" + queue.vhost() + "': " + text)
+                .ifPresent(line -> warn(line, "at-most-once", line));
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.jumpmq.management.api.parameters;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.broker.catalog.AtMostOnceWarning;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
-import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.catalog.RetirementPermissions;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.Documents;
@@ -217,7 +217,7 @@ public final class PolicyResources {
         Map<String, @Nullable Object> document = document(one.vhost.name(), one.policy);
         Stream.concat(
                         MissingReplicas.of(one.policy, nodes).stream(),
-                        QueueWarning.allOf(one.vhost, one.policy).stream())
+                        AtMostOnceWarning.of(one.vhost, one.policy).stream())
                 .reduce((earlier, later) -> earlier + ". Also, " + later)
                 .ifPresent(warning -> document.put("warning", warning));
         return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);

@@ -1,12 +1,12 @@
 package io.jumpmq.management.api.queues;
 
+import io.jumpmq.broker.catalog.AtMostOnceWarning;
 import io.jumpmq.broker.catalog.EffectiveSetting;
 import io.jumpmq.broker.catalog.IgnoredSetting;
 import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSetting;
-import io.jumpmq.broker.catalog.QueueWarning;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -116,10 +116,8 @@ final class QueueChangePreview {
         IgnoredSettings.of(after).stream()
                 .filter(one -> !known.contains(one))
                 .forEach(one -> notes.add("The " + one + "."));
-        for (QueueWarning warning : QueueWarning.values()) {
-            if (warning.of(before).isEmpty()) {
-                warning.of(after).ifPresent(text -> notes.add("Warning: " + text + "."));
-            }
+        if (AtMostOnceWarning.of(before).isEmpty()) {
+            AtMostOnceWarning.of(after).ifPresent(text -> notes.add("Warning: " + text + "."));
         }
         if (fallsBackToAtMostOnce()) {
             notes.add(

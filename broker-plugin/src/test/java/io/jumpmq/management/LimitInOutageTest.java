@@ -1,0 +1,47 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** An elastic queue with a delivery limit detects outages, and the list of problems says what becomes of its messages. */
+class LimitInOutageTest extends KeyScenario {
+    private static final String POLICY = "policies/%2F/detection";
+    private static final String BOUND = "Once a message has failed for an hour";
+
+    @AfterEach
+    void clearPolicy() {
+        api.delete(POLICY);
+    }
+
+    private static void setDetection(boolean isOn) {
+        api.put(POLICY, "{\"pattern\": \"^job\", \"definition\": {\"outage-detection\": " + isOn + "}}");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"job-1, x-queue-type, elastic", "job-2, x-elastic, true"})
+    void theAdviceInAnOutageDependsOnTheProtection(String queue, String argument, String value) throws Exception {
+        declare(queue, Map.of(argument, value, "x-hash-header", "customer", "x-delivery-limit", 100));
+        for (int key = 0; key < 200; key++) {
+            publish("", queue, Map.of("customer", "k" + key), "m");
+        }
+        Channel worker = connection.createChannel();
+        worker.basicConsume(
+                queue, false, (tag, got) -> worker.basicReject(got.getEnvelope().getDeliveryTag(), true), tag -> {});
+
+        await().untilAsserted(() -> assertThat(api.get("problems").text()).contains("resume by themselves", BOUND));
+        setDetection(true);
+        await().untilAsserted(() -> assertThat(api.get("problems").text())
+                .contains("resume by themselves")
+                .doesNotContain(BOUND));
+        setDetection(false);
+        await().untilAsserted(() ->
+                assertThat(api.get("problems").text()).contains("Outage detection is off, so every failure counts"));
+        worker.queueDelete(queue);
+    }
+}
