@@ -13,7 +13,6 @@ import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.metrics.DropReason;
 import io.jumpmq.metrics.QueueEvent;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +65,7 @@ final class DelayedPublisher implements DelayOutput, Forwarder.Failures {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         ExchangeRecord exchange = vhost == null ? null : vhost.exchange(String.valueOf(queue.delayedExchange()));
         if (vhost == null || exchange == null || exchange.waitsForType()) {
-            return forwarder.route(message, Stream.of(), AWAIT_EXCHANGE);
+            return forwarder.noRoute(message, AWAIT_EXCHANGE);
         }
         vhost.routeDue(exchange, message, routing);
         return forwarder.route(message, routing, routing.queueStream(), this);

@@ -43,7 +43,10 @@ final class Forwarder {
         }
     }
 
-    private record QueueTarget(Forwarder forwarder, QueueRecord queue, Failures failures) implements Target {
+    /** @param choice null unless an ordered ring has chosen the queue */
+    private record QueueTarget(
+            Forwarder forwarder, QueueRecord queue, RingForwards.@Nullable Choice choice, Failures failures)
+            implements Target {
         @Override
         public long id() {
             return queue.id();
@@ -59,6 +62,7 @@ final class Forwarder {
             forwarder.unanswered++;
             forwarder.sendTo(
                     queue.port(),
+                    choice,
                     failures.retriesRefusal() ? RemainingTtl.detach(message) : message,
                     failures.retriesRefusal(),
                     (sent, outcome) -> forwarder.answer(answer, outcome, queue, failures));
@@ -114,6 +118,9 @@ final class Forwarder {
     private final Runnable tick;
     private final ForwardCredit credit;
 
+    /** Null until an ordered ring has routed a message. */
+    private @Nullable RingForwards ringForwards;
+
     private boolean awaitsCatalog;
     private boolean awaitsTurn;
     private boolean isMoving;
@@ -148,7 +155,12 @@ final class Forwarder {
         loop.countWork(routing.steps());
         String failure = routing.failure();
         if (failure == null) {
-            return route(message, queues, failures);
+            List<Target> targets = queues.<Target>map(queue ->
+                            new QueueTarget(this, queue, RingForwards.Choice.of(message, routing, queue), failures))
+                    .toList();
+            return targets.isEmpty()
+                    ? noRoute(message, failures)
+                    : new Route(message.forQueues(targets.size()), targets);
         }
         if (loop.nowMillis() >= quietUntilMillis) {
             quietUntilMillis = loop.nowMillis() + REPORT_INTERVAL_MILLIS;
@@ -157,12 +169,9 @@ final class Forwarder {
         return new Route(message, List.of(new FailedRoute(this)));
     }
 
-    /** The route of a message to these queues, of which there may be none. */
-    Route route(Message message, Stream<QueueRecord> queues, Failures failures) {
-        List<Target> targets = queues.<Target>map(queue -> new QueueTarget(this, queue, failures))
-                .toList();
-        return new Route(
-                message.forQueues(targets.size()), targets.isEmpty() ? List.of(new NoRoute(this, failures)) : targets);
+    /** The route of a message that reaches no queue. */
+    Route noRoute(Message message, Failures failures) {
+        return new Route(message, List.of(new NoRoute(this, failures)));
     }
 
     /**
@@ -207,7 +216,12 @@ final class Forwarder {
         }
     }
 
-    private void sendTo(QueuePort target, Message message, boolean retriesRefusal, Publication.Settlement settlement) {
+    private void sendTo(
+            QueuePort target,
+            RingForwards.@Nullable Choice choice,
+            Message message,
+            boolean retriesRefusal,
+            Publication.Settlement settlement) {
         credit.spend(target, message.footprint());
         // A message for a queue on another node counts twice, because the link holds an encoded copy of it.
         SharedBody shared = message.sharedBody();
@@ -217,13 +231,19 @@ final class Forwarder {
             shared.hold(SharedBody.Use.RESIDENT, memory::add);
         }
         PublishSource source = retriesRefusal ? PublishSource.BROKER_RETRYING : PublishSource.BROKER_ONCE;
-        target.publish(loop, new Publication(message, 0, 0, source, 1, loop, (publication, outcome) -> {
+        Publication.Settlement releasing = (publication, outcome) -> {
             memory.add(-bytes);
             if (shared != null) {
                 shared.release(SharedBody.Use.RESIDENT, memory::add);
             }
             settlement.settled(publication, outcome);
-        }));
+        };
+        if (choice == null) {
+            target.publish(loop, new Publication(message, 0, 0, source, 1, loop, releasing));
+        } else {
+            ringForwards = ringForwards == null ? new RingForwards(leader) : ringForwards;
+            ringForwards.send(message, choice, source, releasing);
+        }
     }
 
     /** Whether another message may be sent. If not, an answer, or a call of {@code onCredit} or {@code tick}, follows. */
