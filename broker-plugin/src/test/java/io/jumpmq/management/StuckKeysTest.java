@@ -238,7 +238,8 @@ class StuckKeysTest extends KeyScenario {
 
     @ParameterizedTest
     @CsvSource({"false, k", "true, k", "false, --stuck-keys --yes", "true, --stuck-keys --yes"})
-    void aSkipFailsIfItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys) throws Exception {
+    void aSkipSucceedsAndSaysThatItsDeadLetterWaitsForAMissingOrFullTarget(boolean exists, String keys)
+            throws Exception {
         if (exists) {
             declareFullTarget("x-max-length");
         }
@@ -249,8 +250,8 @@ class StuckKeysTest extends KeyScenario {
         declare("work", arguments);
         stick("k");
 
-        assertThat(queues(69, "skip work " + keys))
-                .contains("skipped", "dead letter is not confirmed")
+        assertThat(queues(0, "skip work " + keys))
+                .contains("skipped", "still holds 1 dead letter")
                 .doesNotContain("dead-lettered");
 
         awaitProcessed("2", "3");
@@ -274,16 +275,20 @@ class StuckKeysTest extends KeyScenario {
         assertThat(drain("work")).containsExactly("2");
     }
 
-    @ParameterizedTest
-    @CsvSource({"k, 69, it is lost", "k --yes, 0, was dropped", "--stuck-keys --yes, 0, 1 dropped"})
-    void aSkipReportsADropThatItCouldNotForesee(String keys, int code, String report) throws Exception {
+    private void declareWorkWithUnforeseenDrops(Map<String, Object> more) throws Exception {
         channel.queueDeclare(
                 "target", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish-dlx"));
         publish("", "target", Map.of(), "x");
         Map<String, Object> arguments = new HashMap<>(ELASTIC);
-        arguments.putAll(RETRY);
+        arguments.putAll(more);
         arguments.put("x-dead-letter-routing-key", "target");
         declare("work", arguments);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"k, 69, it is lost", "k --yes, 0, was dropped", "--stuck-keys --yes, 0, 1 dropped"})
+    void aSkipReportsADropThatItCouldNotForesee(String keys, int code, String report) throws Exception {
+        declareWorkWithUnforeseenDrops(RETRY);
         stick("k");
 
         assertThat(queues(code, "skip work " + keys)).contains(report);
@@ -394,10 +399,8 @@ class StuckKeysTest extends KeyScenario {
     }
 
     @Test
-    void anUnconfirmedSkipPrintsACommandThatIsSafeToRepeat() throws Exception {
-        declare(
-                "work",
-                Map.of("x-queue-type", "elastic", "x-hash-header", "customer", "x-dead-letter-routing-key", "no"));
+    void aFailedSkipPrintsACommandThatIsSafeToRepeat() throws Exception {
+        declareWorkWithUnforeseenDrops(Map.of());
         publish("", "work", Map.of("customer", "k"), "1", "2");
         String sequence = firstSequence();
 

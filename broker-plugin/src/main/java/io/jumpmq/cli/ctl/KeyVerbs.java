@@ -57,8 +57,8 @@ final class KeyVerbs {
 
     private static final int SERVER_ERROR = 500;
 
-    /** The API's errors for a skip that has taken its message. */
-    static final List<String> SKIPPED_WITH_ERROR = List.of("dead_letter_dropped", "dead_letter_unconfirmed");
+    /** The API's error for a skip that has taken its message, and lost it. */
+    static final String DEAD_LETTER_DROPPED = "dead_letter_dropped";
 
     private static final List<String> STUCK_COLUMNS =
             List.of("key", "state", "age", "attempts", "next_attempt", "holder", "messages_waiting");
@@ -295,7 +295,7 @@ final class KeyVerbs {
             result = sendSkip(command, arguments.get(0), body.put("if_sequence", sequence));
         } catch (ManagementException e) {
             String error = e.document().path("error").asText();
-            if (e.isOutcomeUnknown() || e.status() >= SERVER_ERROR || SKIPPED_WITH_ERROR.contains(error)) {
+            if (e.isOutcomeUnknown() || e.status() >= SERVER_ERROR || error.equals(DEAD_LETTER_DROPPED)) {
                 throw new CtlException(
                         e.isOutcomeUnknown() ? CtlException.TIMEOUT : CtlException.UNAVAILABLE,
                         "Error:\n" + e.getMessage()

@@ -22,7 +22,7 @@ final class StuckKeysVerbs {
 
     private static final int SKIPPED_PER_REQUEST = 100;
     private static final String NO_TARGET = "no_dead_letter_target";
-    private static final List<String> SKIPPED = List.of("dead_lettered", "dropped");
+    private static final List<String> SKIPPED = List.of("dead_lettered", "dead_letter_unconfirmed", "dropped");
 
     /** What the broker's results for a skip mean. */
     private static final Map<String, String> RESULTS = Map.of(
@@ -126,7 +126,7 @@ final class StuckKeysVerbs {
             throw e;
         }
         report();
-        if (results.keySet().stream().anyMatch(KeyVerbs.SKIPPED_WITH_ERROR::contains)) {
+        if (results.containsKey(KeyVerbs.DEAD_LETTER_DROPPED)) {
             throw new CtlException(
                     CtlException.UNAVAILABLE,
                     "Error:\nnot all dead letters are safe; check the dead-letter exchange and its queues");

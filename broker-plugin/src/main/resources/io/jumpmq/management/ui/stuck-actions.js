@@ -144,12 +144,7 @@ export class KeyActions {
         const message = await (row.sequence === null ? this.first(row) : this.#named(row));
         const send = async drop => {
             const body = { hex: row.hex, if_sequence: message.sequence, drop };
-            const result = await this.#view.send("POST", this.path("skip"), { body }).catch(error => {
-                if (error.error !== "dead_letter_unconfirmed") {
-                    throw error;
-                }
-                return { dead_lettered: true, dead_letters_waiting: 1 };
-            });
+            const result = await this.#view.send("POST", this.path("skip"), { body });
             if (result.dead_lettered && result.dead_letters_waiting > 0) {
                 await this.#finish(`The message was skipped. ${stillHeld(result.dead_letters_waiting)}`, "problem");
             } else {

@@ -40,10 +40,6 @@ public final class KeyResources {
                     + " Outside the queue type elastic, a basic.nack or a consumer timeout does not count either with delayed retry; basic.reject does."
                     + " A nack of a whole batch does not count as a first or last failure.";
 
-    private static final String UNCONFIRMED = "the message was skipped, but its dead letter is not confirmed after "
-            + KeyOperations.DEAD_LETTER_WAIT_MILLIS / 1_000
-            + " s. Its target may be missing, full, down or slow: check the dead-letter exchange and its queues";
-
     static final String KEYS = "/queues/{vhost}/{name}/keys/";
     static final int MAX_LISTED = 1_000;
 
@@ -169,19 +165,14 @@ public final class KeyResources {
         }
         QueueLeader leader = leaders.leaderOf(queue);
         Outcome outcome = carryOut(queue, Action.SKIP, key, first.position());
-        if (outcome == Outcome.DEAD_LETTER_UNCONFIRMED) {
-            throw error(
-                    outcome,
-                    queue + ": " + UNCONFIRMED + ". A repeat takes no other message if it names the sequence "
-                            + Sequences.of(queue, first.position()));
-        } else if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
+        if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
             requireSuccess(outcome, queue, body);
         }
         return Answer.of(Map.of(
                 "dead_lettered",
-                outcome == Outcome.DONE,
+                outcome != Outcome.DEAD_LETTER_DROPPED,
                 DeadLetterOutlook.WAITING,
-                DeadLetterOutlook.countWaiting(leader)));
+                Math.max(outcome == Outcome.DEAD_LETTER_UNCONFIRMED ? 1 : 0, DeadLetterOutlook.countWaiting(leader))));
     }
 
     private void requireSuccess(Outcome outcome, QueueRecord queue, Fields body) {
@@ -253,13 +244,15 @@ public final class KeyResources {
         return leaders.ask(queue, (leader, loop, reply) -> leader.keys().act(loop, action, key, position, reply));
     }
 
-    /** Throws the matching HTTP error unless the outcome is {@code DONE}. */
+    /**
+     * Throws the matching HTTP error unless the action was carried out. A skip whose dead letter the queue still holds is
+     * no error, because a caller who repeated it would skip the key's next message.
+     */
     static void requireDone(Outcome outcome, QueueRecord queue) {
         String problem = switch (outcome) {
-            case DONE -> null;
+            case DONE, DEAD_LETTER_UNCONFIRMED -> null;
             case DEAD_LETTER_DROPPED ->
                 "the message was skipped, but no queue took its dead letter, so it is lost. Check the dead-letter exchange and its queues";
-            case DEAD_LETTER_UNCONFIRMED -> UNCONFIRMED;
             case RELAYED -> "the message belongs to a retiring queue of its ring: skip it there";
             case NO_MESSAGE ->
                 queue.isElastic()
