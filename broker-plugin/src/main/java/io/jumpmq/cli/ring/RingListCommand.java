@@ -11,6 +11,7 @@ import io.jumpmq.management.api.rings.document.WorstProblem;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import io.jumpmq.management.http.JsonRecords;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -71,14 +72,16 @@ final class RingListCommand implements Callable<Integer> {
     }
 
     private static String backlog(RingSummary ring) {
-        return ring.condition()
+        return Optional.ofNullable(ring.condition())
                 .map(RingCondition::messages)
                 .map(String::valueOf)
                 .orElse(Column.NONE);
     }
 
     private static String worstProblem(RingSummary ring) {
-        return ring.condition().map(RingListCommand::worstProblem).orElse(Column.NONE);
+        return Optional.ofNullable(ring.condition())
+                .map(RingListCommand::worstProblem)
+                .orElse(Column.NONE);
     }
 
     private static String worstProblem(RingCondition condition) {

@@ -140,7 +140,7 @@ public final class RingReport {
                     "hot key       %s: %s of all messages, to %s%n",
                     label(hot.key()),
                     percent(hot.share()),
-                    hot.destination().map(RingReport::shownDestination).orElse("")));
+                    hot.destinationName().map(RingReport::shownDestination).orElse("")));
         }
         return text.toString();
     }

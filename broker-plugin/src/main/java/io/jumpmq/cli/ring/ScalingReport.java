@@ -1,7 +1,7 @@
 package io.jumpmq.cli.ring;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.jumpmq.management.api.rings.document.Scaling;
-import io.jumpmq.management.http.Inline;
 import java.util.Locale;
 
 /**
@@ -10,7 +10,7 @@ import java.util.Locale;
  * @param relative whether the wanted shares depend on weights that the command does not name
  * @param repeated whether the ring's last change has already had this command's effect
  */
-record ScalingReport(@Inline Scaling scaling, boolean relative, boolean repeated) {
+record ScalingReport(@JsonUnwrapped Scaling scaling, boolean relative, boolean repeated) {
     String text() {
         int width = RingReport.nameWidth(
                 scaling.weights().stream().map(one -> RingFile.name(one.name())).toList());

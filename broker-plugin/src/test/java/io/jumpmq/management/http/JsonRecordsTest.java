@@ -2,6 +2,7 @@ package io.jumpmq.management.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,19 +11,20 @@ import org.junit.jupiter.api.Test;
 
 /** JSON uses single quotes here. */
 class JsonRecordsTest {
-    private record Name(String queueName) {}
-
-    private record Limit(int maxLength, boolean dropsHead) {}
+    record Name(String queueName) {
+        public boolean isDefault() {
+            return queueName.isEmpty();
+        }
+    }
 
     private record Document(
             long epoch,
-            @Inline Name name,
+            @JsonUnwrapped Name name,
             @Nullable Double pValue,
             Optional<List<String>> pins,
             List<Name> others,
             @Nullable Name next,
-            Map<String, Long> countsByName,
-            @Inline Optional<Limit> limit) {}
+            Map<String, Long> countsByName) {}
 
     private static final Document FULL = new Document(
             1L << 40,
@@ -31,10 +33,9 @@ class JsonRecordsTest {
             Optional.of(List.of()),
             List.of(new Name("b")),
             new Name("c"),
-            Map.of("aB", 2L),
-            Optional.of(new Limit(3, true)));
+            Map.of("aB", 2L));
     private static final Document SPARSE =
-            new Document(0, new Name("a"), null, Optional.empty(), List.of(), null, Map.of(), Optional.empty());
+            new Document(0, new Name("a"), null, Optional.empty(), List.of(), null, Map.of());
 
     private static String write(Document document) {
         return Json.text(JsonRecords.write(document)).replace('"', '\'');
@@ -49,7 +50,7 @@ class JsonRecordsTest {
         assertThat(write(FULL))
                 .isEqualTo(
                         "{'epoch':1099511627776,'queue_name':'a','p_value':1.0E-4,'pins':[],'others':[{'queue_name':'b'}],"
-                                + "'next':{'queue_name':'c'},'counts_by_name':{'aB':2},'max_length':3,'drops_head':true}");
+                                + "'next':{'queue_name':'c'},'counts_by_name':{'aB':2}}");
     }
 
     @Test
@@ -68,6 +69,5 @@ class JsonRecordsTest {
     void anotherReleaseMayLackFieldsOrHaveFurtherOnes() {
         assertThat(read("{'queue_name':'a','counts_by_name':{},'of_a_later_release':[1]}"))
                 .isEqualTo(SPARSE);
-        assertThat(read("{'drops_head':true}").limit()).contains(new Limit(0, true));
     }
 }

@@ -1,10 +1,10 @@
 package io.jumpmq.management.api.rings;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.rings.document.Agreement;
 import io.jumpmq.management.api.rings.document.RingHead;
 import io.jumpmq.management.http.Call;
-import io.jumpmq.management.http.Inline;
 import io.jumpmq.management.http.Json;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Compares the state of one ring on all nodes. */
 final class RingAgreement {
     /** One node's answer. Nodes of different versions exchange it: add fields, and change none. */
-    record View(@Inline RingHead head, long appliedIndex) {}
+    record View(@JsonUnwrapped RingHead head, long appliedIndex) {}
 
     /** The result of the comparison, from best to worst. */
     private enum Verdict {

@@ -182,7 +182,7 @@ public final class RingResources {
                     exchange.ordering() != null,
                     reachability.downShare(state),
                     problems.map(found -> found.abandoned(exchange)),
-                    problems.map(found -> found.condition(exchange))));
+                    problems.map(found -> found.condition(exchange)).orElse(null)));
         });
     }
 

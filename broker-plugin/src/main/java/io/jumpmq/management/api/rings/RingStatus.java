@@ -118,7 +118,7 @@ final class RingStatus {
                 held,
                 problems.abandoned(exchange),
                 Optional.of(ringQueues.indirectNames(exchange)),
-                Optional.of(problems.condition(exchange, deadEnds.hasAny(), deadEnds.uncounted())),
+                problems.condition(exchange, deadEnds.hasAny(), deadEnds.uncounted()),
                 rowsForUser.complete(call.withoutBody(), listed, problems.hasSilentNode()),
                 rows.size() - listed.size(),
                 Optional.of(RingDocuments.pins(call.visibleVhost(), exchange.name())),

@@ -10,6 +10,7 @@ import io.jumpmq.broker.exchange.KeySample;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.ScatterGather;
+import io.jumpmq.management.api.rings.document.DestinationName;
 import io.jumpmq.management.api.rings.document.KeyTraffic;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingState;
@@ -120,11 +121,16 @@ final class RingTraffic {
     /** The hot keys have the destinations that this state of the ring gives them. */
     KeyTraffic document(RingState<RingMember> state) {
         List<KeyTraffic.HotKey> hotKeys = hotKeys().stream()
-                .map(hot -> new KeyTraffic.HotKey(
-                        new String(hot.key(), UTF_8),
-                        HEX.toHexDigits(hot.hash()),
-                        hot.share(),
-                        Optional.ofNullable(state.destinationOf(hot.hash())).map(RingDocuments::name)))
+                .map(hot -> {
+                    Optional<DestinationName> to =
+                            Optional.ofNullable(state.destinationOf(hot.hash())).map(RingDocuments::name);
+                    return new KeyTraffic.HotKey(
+                            new String(hot.key(), UTF_8),
+                            HEX.toHexDigits(hot.hash()),
+                            hot.share(),
+                            to.map(DestinationName::destination),
+                            to.map(DestinationName::destinationType));
+                })
                 .toList();
         return new KeyTraffic(List.copyOf(unanswered), keys.distinct(), hotKeys);
     }

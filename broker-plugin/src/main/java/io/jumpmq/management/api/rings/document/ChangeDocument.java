@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +23,10 @@ public record ChangeDocument(
         List<Flow> flows,
         Optional<Long> flowsOmitted,
         List<Destination> destinations,
-        @Inline Forecast forecast,
+        @JsonUnwrapped Forecast forecast,
         List<Pin> pins) {
     /** A {@code bind} or an {@code unbind}. */
-    public record Command(String command, @Inline DestinationName name, int weight) {}
+    public record Command(String command, @JsonUnwrapped DestinationName name, int weight) {}
 
     /** The keys that move from one destination to another. A side is null if that ring is empty. */
     public record Flow(
@@ -37,7 +37,7 @@ public record ChangeDocument(
             double share) {}
 
     public record Destination(
-            @Inline DestinationName name,
+            @JsonUnwrapped DestinationName name,
             @Nullable String node,
             String state,
             int weightBefore,
@@ -46,9 +46,10 @@ public record ChangeDocument(
             double shareAfter) {}
 
     /** The preview of a minimal change. */
-    public record Scaled(@Inline ChangeDocument change, Scaling minimal) {}
+    public record Scaled(@JsonUnwrapped ChangeDocument change, Scaling minimal) {}
 
     /** The answer to a request that has changed the ring. */
     public record Applied(
-            @Inline ChangeDocument change, @Inline Agreement agreement) {}
+            @JsonUnwrapped ChangeDocument change,
+            @JsonUnwrapped Agreement agreement) {}
 }

@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param replication the field of that name in the queue's own document
  */
 public record DestinationState(
-        @Inline DestinationName name,
+        @JsonUnwrapped DestinationName name,
         @Nullable String node,
         @Nullable String state,
         @Nullable Long messages,

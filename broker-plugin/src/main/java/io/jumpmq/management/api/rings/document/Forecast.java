@@ -1,7 +1,7 @@
 package io.jumpmq.management.api.rings.document;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.jumpmq.management.api.common.KeyFields;
-import io.jumpmq.management.http.FieldName;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +17,7 @@ public record Forecast(
         List<PausedKey> movedPausedKeys,
         int movedPausedKeysOmitted,
         List<Delay> movedLongDelays,
-        @FieldName("wait") @Nullable Wait longestWait,
+        @JsonProperty("wait") @Nullable Wait longestWait,
         List<String> unansweredNodes,
         List<Warning> warnings) {
 

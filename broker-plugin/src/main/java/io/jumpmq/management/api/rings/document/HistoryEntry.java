@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,5 +20,5 @@ public record HistoryEntry(
         int bucketCount,
         List<Weight> changes,
         @Nullable OrderLoss lostOrder) {
-    public record Weight(@Inline DestinationName name, int weightBefore, int weightAfter) {}
+    public record Weight(@JsonUnwrapped DestinationName name, int weightBefore, int weightAfter) {}
 }

@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +15,7 @@ public record KeyLocation(
         String hash,
         int bucket,
         int bucketCount,
-        @Inline DestinationName name,
+        @JsonUnwrapped DestinationName name,
         @Nullable String node,
         String state,
         long epoch) {}

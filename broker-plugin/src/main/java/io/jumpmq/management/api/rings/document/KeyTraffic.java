@@ -1,7 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
 import io.jumpmq.management.api.common.KeyFields;
-import io.jumpmq.management.http.Inline;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,16 +16,21 @@ public record KeyTraffic(List<String> unansweredNodes, long distinctKeys, List<H
      * A key with a large share of the messages.
      *
      * @param hash null if the key is hidden from the user
-     * @param destination empty if the ring is empty
+     * @param destination empty if the ring is empty, as is its type
      */
     public record HotKey(
             String key,
             @Nullable String hash,
             double share,
-            @Inline Optional<DestinationName> destination) {
+            Optional<String> destination,
+            Optional<String> destinationType) {
+        public Optional<DestinationName> destinationName() {
+            return destination.flatMap(name -> destinationType.map(type -> new DestinationName(name, type)));
+        }
+
         /** Also hides the hash, since a hash can confirm a guess. */
         public HotKey hidden() {
-            return new HotKey(KeyFields.HIDDEN, null, share, destination);
+            return new HotKey(KeyFields.HIDDEN, null, share, destination, destinationType);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 /** A weight that binds do not change. */
-public record Pin(@Inline DestinationName name, int weight) {}
+public record Pin(@JsonUnwrapped DestinationName name, int weight) {}

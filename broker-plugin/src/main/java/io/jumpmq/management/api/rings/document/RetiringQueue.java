@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +15,7 @@ public record RetiringQueue(
         boolean detour,
         boolean bindDeferred,
         boolean expiryDeferred,
-        @Inline Progress progress) {
+        @JsonUnwrapped Progress progress) {
     /**
      * What the queue's leader reports. The counts are null while it reports nothing.
      *

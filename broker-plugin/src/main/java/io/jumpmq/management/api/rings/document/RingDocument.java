@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 
 /**
@@ -14,6 +14,6 @@ public record RingDocument(
         String algorithm,
         long seed,
         String hashOn,
-        @Inline RingHead head,
-        @Inline StatusDocument status,
+        @JsonUnwrapped RingHead head,
+        @JsonUnwrapped StatusDocument status,
         List<int[]> buckets) {}

@@ -1,6 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 
 /**
@@ -9,5 +9,5 @@ import java.util.List;
  * @param roundingError the largest error of a destination's share, as a part of that share
  */
 public record Scaling(List<Weight> weights, double roundingError, List<Warning> warnings) {
-    public record Weight(@Inline DestinationName name, int weightBefore, int wanted, int weight) {}
+    public record Weight(@JsonUnwrapped DestinationName name, int weightBefore, int wanted, int weight) {}
 }

@@ -1,6 +1,7 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.http.Inline;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,15 +28,15 @@ public record StatusDocument(
         long unroutable,
         List<String> uncountedNodes,
         long sampledKeys,
-        @Inline Uniformity uniformity,
+        @JsonUnwrapped Uniformity uniformity,
         @Nullable Load load,
         List<Destination> destinations,
-        @Inline KeyTraffic keys,
-        @Inline RingOrder order,
-        @Inline HeldKeys held,
+        @JsonUnwrapped KeyTraffic keys,
+        @JsonUnwrapped RingOrder order,
+        @JsonUnwrapped HeldKeys held,
         List<AbandonedQueue> abandoned,
         Optional<List<String>> indirectQueues,
-        @Inline Optional<RingCondition> condition,
+        @JsonUnwrapped RingCondition condition,
         List<Map<String, @Nullable Object>> problems,
         int problemsOmitted,
         Optional<List<Pin>> pins,
@@ -59,7 +60,10 @@ public record StatusDocument(
      * @param deadEnd whether a recent message would still reach no queue behind this exchange
      */
     public record Destination(
-            @Inline DestinationState state,
+            // Jackson needs a name that none of the unwrapped fields has. This one is never written.
+            @JsonUnwrapped @JsonProperty("destination_state")
+            DestinationState state,
+
             int weight,
             double share,
             long routed,
