@@ -68,7 +68,7 @@ public final class Main {
     /** Starts a broker for the demo, and logs only warnings, so that connections do not clutter its output. */
     private static DemoCommand.Embedded embedded() {
         ConsoleLog.limit(Level.WARN);
-        JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start();
+        JumpMq broker = JumpMq.builder().port(0).start();
         return new DemoCommand.Embedded() {
             @Override
             public String uri() {

@@ -1,5 +1,6 @@
 package io.jumpmq.management;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,18 +8,26 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.MessageProperties;
 import io.jumpmq.app.EmbeddedCluster;
 import io.jumpmq.app.JumpMq;
+import io.jumpmq.store.StoreSettings;
+import io.jumpmq.testing.ExpectedLog;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,10 +90,63 @@ class ForeignVhostTest {
                 .hasSizeGreaterThan(100);
     }
 
+    @Test
+    @ExpectedLog(ExpectedLog.QUARANTINE)
+    void aDamagedMessageIsListedOnlyForUsersOfItsVirtualHost(@TempDir Path folder) throws Exception {
+        start(1, folder);
+        try (Connection connection = connect(nodes.get(0), FOREIGN, FOREIGN)) {
+            Channel channel = connection.createChannel();
+            channel.queueDeclare(FOREIGN, true, false, false, null);
+            channel.confirmSelect();
+            for (int i = 0; i < 100; i++) {
+                channel.basicPublish(
+                        "",
+                        FOREIGN,
+                        MessageProperties.PERSISTENT_BASIC,
+                        Arrays.copyOf(("job-" + i + ";").getBytes(ISO_8859_1), 100_000));
+            }
+            channel.waitForConfirmsOrDie();
+        }
+        nodes.remove(0).close();
+        damage(folder.resolve("messages"), "job-7;");
+        nodes.add(single(folder));
+        connect(nodes.get(0), FOREIGN, FOREIGN)
+                .createChannel()
+                .basicConsume(FOREIGN, true, (tag, delivery) -> {}, tag -> {});
+
+        Api api = Api.of(nodes.get(0));
+        String check = "health/checks/damaged-messages";
+        await().untilAsserted(
+                        () -> assertThat(api.as(FOREIGN, "p").get(check).text()).contains(FOREIGN));
+        JsonNode hidden = api.as(OWN, "p").get(check).expect(503).json();
+        assertThat(hidden.path("messages")).isEmpty();
+        assertThat(hidden.path("count").asInt(-1)).isZero();
+    }
+
+    /** Overwrites this text in the directory's files. */
+    private static void damage(Path directory, String text) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Files.writeString(
+                        file, Files.readString(file, ISO_8859_1).replace(text, "?".repeat(text.length())), ISO_8859_1);
+            }
+        }
+    }
+
+    /** A node with small segments, because a start does not read a full segment, and so does not refuse its damage. */
+    private static JumpMq single(Path folder) {
+        StoreSettings store = new StoreSettings(4 << 20, Duration.ZERO, 0, 64 << 20, StoreSettings.OnDamage.QUARANTINE);
+        return JumpMq.builder()
+                .port(0)
+                .management(0)
+                .dataDirectory(folder)
+                .store(store)
+                .start();
+    }
+
     private void start(int count, Path folder) throws Exception {
         if (count == 1) {
-            nodes.add(
-                    JumpMq.builder().port(0).management(0).dataDirectory(folder).start());
+            nodes.add(single(folder));
         } else {
             nodes.addAll(EmbeddedCluster.start(count, folder, Map.of("cluster.secret_file", folder + "/secret")));
         }
