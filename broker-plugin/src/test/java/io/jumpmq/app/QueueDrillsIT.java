@@ -69,6 +69,19 @@ class QueueDrillsIT extends DrillScenario {
         finish(node);
     }
 
+    @Drill(UNBOUND)
+    @Tag("sweep")
+    void unboundBeforeARestart() throws Exception {
+        startRing(Map.of("x-ordered", false)).queueUnbind(LEFT, RING, "100");
+        node.stop();
+        node.start().awaitReady();
+        jobs.work(node, SERVED);
+
+        awaitRow(node, UNBOUND).advises("move its messages").paste();
+
+        finish(node);
+    }
+
     @Drill(UNROUTABLE)
     @Tag("sweep")
     void unroutable() throws Exception {

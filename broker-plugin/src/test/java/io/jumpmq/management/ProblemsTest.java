@@ -573,7 +573,7 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    void anUnboundQueueIsListedOnlyWhileAnOrderedRingWaitsForIt() throws Exception {
+    void anUnboundQueueIsListedUntilItsMessagesHaveMoved() throws Exception {
         for (String ring : List.of("plain", "ordered")) {
             Map<String, Object> arguments =
                     ring.equals("ordered") ? Map.of("x-ordered", true, "x-ordered-timeout", 0) : Map.of();
@@ -587,9 +587,11 @@ class ProblemsTest extends KeyScenario {
             channel.queueUnbind(ring + "-goes", ring, "1");
         }
 
-        JsonNode row = awaitRow("unbound");
-        assertThat(row.path("command").asText()).isEqualTo("jumpmq ring drain ordered ordered-goes --move");
-        assertThat(kinds(api)).containsExactly("unbound");
+        await().atMost(Duration.ofMinutes(1)).until(() -> kinds(api), List.of("unbound", "unbound")::equals);
+        assertThat(api.get("problems").json().findValuesAsText("command"))
+                .containsExactlyInAnyOrder(
+                        "jumpmq ring drain ordered ordered-goes --move", "jumpmq ring drain plain plain-goes --move");
+        paste("ring drain", "--yes");
         paste("ring drain", "--yes");
         awaitNone();
     }

@@ -45,7 +45,10 @@ public final class QueueRecord implements Destination {
     /** The queue's latest placement; null if it is still where it was declared. */
     private volatile Change.@Nullable Placement placed;
 
-    /** The bindings that have this queue as their destination. Only the catalog's loop uses them. */
+    /**
+     * The bindings that have this queue as their destination. Only the catalog's loop uses them, but any thread may ask
+     * whether there are none, and may get an outdated answer.
+     */
     final Set<SourcedBinding> incoming = new LinkedHashSet<>(0);
 
     private volatile @Nullable QueuePort port;

@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog;
 import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.FanoutExchange;
+import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.plugin.Destination;
 import java.util.ArrayDeque;
@@ -106,6 +107,29 @@ public final class RingTopology {
         for (ExchangeRecord ring : rings()) {
             directQueues(ring).keySet().forEach(queue -> rings.putIfAbsent(queue, ring));
             walk(exchanges(ring), passed, RingTopology::ofFanout).forEach(queue -> rings.putIfAbsent(queue, ring));
+        }
+        return rings;
+    }
+
+    /**
+     * The queues that a change in a ring's history has unbound, each with the last ring that it has left. They may still have
+     * that ring's messages. A queue that has any binding serves another purpose, and one that is
+     * exclusive ends with its connection, so both are left out.
+     */
+    public Map<QueueRecord, ExchangeRecord> formerRings() {
+        Map<QueueRecord, ExchangeRecord> rings = new HashMap<>();
+        Map<QueueRecord, Long> leftAtMillis = new HashMap<>();
+        for (ExchangeRecord ring : rings()) {
+            for (RingHistory.Departure departure : ((ConsistentHashRouter) ring.router()).departures()) {
+                if (departure.member().destination() instanceof QueueRecord queue
+                        && !queue.isDeleted()
+                        && !queue.isExclusive()
+                        && queue.incoming.isEmpty()
+                        && departure.atMillis() > leftAtMillis.getOrDefault(queue, Long.MIN_VALUE)) {
+                    leftAtMillis.put(queue, departure.atMillis());
+                    rings.put(queue, ring);
+                }
+            }
         }
         return rings;
     }

@@ -238,6 +238,11 @@ public final class ConsistentHashExchange implements ExchangeType {
             return history.entries(ring.state());
         }
 
+        /** The members that its last changes have removed. They may have returned since. Any thread. */
+        public List<RingHistory.Departure> departures() {
+            return history.departures(ring.state());
+        }
+
         /** The binds that have changed weights. */
         public Rebinds rebinds() {
             return rebinds;

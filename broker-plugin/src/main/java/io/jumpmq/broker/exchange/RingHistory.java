@@ -3,9 +3,10 @@ package io.jumpmq.broker.exchange;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,10 +30,17 @@ public final class RingHistory {
     /** An applied change, with the time and user of its {@link Note}. */
     public record Entry(long atMillis, String user, RingChange<RingMember> change) {}
 
-    /** A note with its cached change, which is costly to compute and is read often. */
+    /** A member that a change has taken off the ring, with the time of that change. */
+    public record Departure(RingMember member, long atMillis) {}
+
+    /** The departures of the change that led to an epoch. */
+    private record Departures(long epoch, List<Departure> all) {}
+
+    /** A note with its cached change and departures, which are costly to compute and are read often. */
     private static final class Kept {
         private final Note note;
         private @Nullable RingChange<RingMember> change;
+        private volatile @Nullable Departures departures;
 
         Kept(Note note) {
             this.note = note;
@@ -45,6 +53,20 @@ public final class RingHistory {
                 change = known;
             }
             return known;
+        }
+
+        List<Departure> departures(RingChange<RingMember> applied) {
+            Departures known = departures;
+            if (known == null || known.epoch != applied.after().epoch()) {
+                known = new Departures(
+                        applied.after().epoch(),
+                        applied.weights().entrySet().stream()
+                                .filter(weight -> weight.getValue().after() == 0)
+                                .map(weight -> new Departure(weight.getKey(), note.atMillis))
+                                .toList());
+                departures = known;
+            }
+            return known.all;
         }
     }
 
@@ -71,17 +93,29 @@ public final class RingHistory {
     }
 
     /** The recorded changes that led to this state, the newest first. */
-    synchronized List<Entry> entries(RingState<RingMember> now) {
-        List<Entry> entries = new ArrayList<>();
+    List<Entry> entries(RingState<RingMember> now) {
+        return changes(now).entrySet().stream()
+                .map(one -> new Entry(one.getKey().note.atMillis, one.getKey().note.user, one.getValue()))
+                .toList();
+    }
+
+    /** The departures in the {@link #entries}. It reads the buckets without the lock, which the catalog's loop needs. */
+    List<Departure> departures(RingState<RingMember> now) {
+        return changes(now).entrySet().stream()
+                .flatMap(one -> one.getKey().departures(one.getValue()).stream())
+                .toList();
+    }
+
+    private synchronized Map<Kept, RingChange<RingMember>> changes(RingState<RingMember> now) {
+        Map<Kept, RingChange<RingMember>> changes = new LinkedHashMap<>();
         RingState<RingMember> after = now;
         for (Kept one : kept) {
-            Note note = one.note;
             // Skips the note of a change that has not been applied yet.
-            if (note.before.epoch() < after.epoch()) {
-                entries.add(new Entry(note.atMillis, note.user, one.change(after)));
-                after = note.before;
+            if (one.note.before.epoch() < after.epoch()) {
+                changes.put(one, one.change(after));
+                after = one.note.before;
             }
         }
-        return entries;
+        return changes;
     }
 }

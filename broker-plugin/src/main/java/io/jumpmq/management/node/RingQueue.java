@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -32,7 +33,7 @@ public record RingQueue(
     public enum Membership {
         BOUND,
         RETIRED,
-        /** An ordered ring waits for the queue's older messages. Without such a wait, it is no queue of the ring. */
+        /** An ordered ring waits for the queue's older messages, or the queue has left its ring with messages that nobody consumes. */
         UNBOUND
     }
 
@@ -44,11 +45,18 @@ public record RingQueue(
         List<RingQueue> all = new ArrayList<>();
         for (VirtualHost vhost : vhosts) {
             RingTopology topology = new RingTopology(vhost);
+            Map<QueueRecord, ExchangeRecord> formerRings = topology.formerRings();
             for (ExchangeRecord ring : topology.rings()) {
-                topology.directQueues(ring)
-                        .forEach((queue, role) ->
-                                membership(role).ifPresent(membership -> addIfLed(all, node, ring, queue, membership)));
+                topology.directQueues(ring).forEach((queue, role) -> {
+                    formerRings.remove(queue);
+                    membership(role)
+                            .flatMap(membership -> ifLed(node, ring, queue, membership))
+                            .ifPresent(all::add);
+                });
             }
+            formerRings.forEach((queue, ring) -> ifLed(node, ring, queue, Membership.UNBOUND)
+                    .filter(RingQueue::mayBeUnserved)
+                    .ifPresent(all::add));
         }
         return all;
     }
@@ -68,12 +76,10 @@ public record RingQueue(
         return all(node, vhosts).stream().filter(test).map(RingQueue::queue).collect(Collectors.toSet());
     }
 
-    private static void addIfLed(
-            List<RingQueue> all, Node node, ExchangeRecord ring, QueueRecord queue, Membership membership) {
-        QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
-        if (leader != null) {
-            all.add(of(ring, queue, membership, leader, node.clock().nowMillis()));
-        }
+    private static Optional<RingQueue> ifLed(Node node, ExchangeRecord ring, QueueRecord queue, Membership membership) {
+        return Optional.ofNullable(
+                        node.broker().queues().localQueue(queue.site().id()))
+                .map(leader -> of(ring, queue, membership, leader, node.clock().nowMillis()));
     }
 
     /** Reads a queue's values from its leader. */

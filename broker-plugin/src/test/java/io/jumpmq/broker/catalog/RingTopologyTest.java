@@ -5,6 +5,7 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.RingTopology.Role;
+import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.value.FieldTable;
 import java.util.HashMap;
@@ -89,6 +90,28 @@ class RingTopologyTest {
                     V, node.vhost().retirements().of("ring").get(0), false));
         }
         assertThat(roles("ring")).isEqualTo(Map.of("leaving", Role.RETIRED, "staying", Role.BOUND));
+    }
+
+    private void joinAndLeave(String ring, String queue, long atMillis) {
+        bindQueue(ring, queue);
+        Command unbind = new Command.Unbind(V, ring, DestinationKind.QUEUE, queue, "1", FieldTable.EMPTY, CONNECTION);
+        node.catalog.applyAll(Rings.noted(Decisions.decide(node.catalog, unbind), node.catalog, atMillis, "user"));
+    }
+
+    @Test
+    void anUnboundQueueHasTheLastRingThatItLeftUntilItIsBoundAnywhere() {
+        List.of("a", "b", "c").forEach(ring -> exchange(ring, RING, Map.of()));
+        joinAndLeave("a", "left", 1);
+        joinAndLeave("c", "left", 2);
+        joinAndLeave("b", "left", 3);
+        joinAndLeave("a", "reused", 4);
+        joinAndLeave("a", "returned", 5);
+        bindQueue("amq.direct", "reused");
+        bindQueue("c", "returned");
+
+        assertThat(new RingTopology(node.vhost()).formerRings())
+                .isEqualTo(
+                        Map.of(node.vhost().requireQueue("left"), node.vhost().requireExchange("b")));
     }
 
     @Test

@@ -64,10 +64,10 @@ public final class UnservedProblem {
                 problem.is(
                                 ProblemKind.UNBOUND,
                                 queue.millis(),
-                                "The queue was unbound from the ordered ring '" + queue.exchange() + "', but" + backlog
-                                        + ". The queues that took its keys wait for these messages." + expiry)
+                                "The queue was unbound from the ring '" + queue.exchange() + "', but" + backlog + "."
+                                        + expiry)
                         .next(
-                                "Start its consumer, or move its messages to the ring's queues.",
+                                "Start its consumer, or move its messages to the ring's queues." + innocent,
                                 UnservedQueues.retirement(queue));
             case NEW_LEADER ->
                 problem.is(

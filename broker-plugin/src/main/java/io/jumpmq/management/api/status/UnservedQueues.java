@@ -43,7 +43,7 @@ public final class UnservedQueues {
         ABANDONED,
         /** The queue has left the ring, and has received messages since. */
         RETIRED,
-        /** The queue has left an ordered ring, whose other queues wait for its messages. */
+        /** The queue has left the ring without a retirement, and has kept its messages. */
         UNBOUND,
         /** The queue's leader has just started, so its consumer may still be reconnecting. */
         NEW_LEADER,
