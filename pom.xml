@@ -496,9 +496,11 @@
                 </includes>
               </filter>
               <filter>
+                <!-- Its metadata stays, so that the jar has a file of each library in the bill of materials. -->
                 <artifact>org.apache.commons:commons-lang3</artifact>
                 <includes>
                   <include>META-INF/*.txt</include>
+                  <include>META-INF/maven/**</include>
                 </includes>
               </filter>
               <filter>
