@@ -12,7 +12,6 @@ import io.netty.handler.codec.haproxy.HAProxyProxiedProtocol.AddressFamily;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.net.InetSocketAddress;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,14 +112,6 @@ final class ProxyHeader extends ChannelInboundHandlerAdapter {
                 started = true;
             }
             super.channelRead(ctx, message);
-        }
-
-        @Override
-        protected void callDecode(ChannelHandlerContext ctx, ByteBuf received, List<Object> out) {
-            if (ProxyChecksum.isWrong(received)) {
-                throw new HAProxyProtocolException();
-            }
-            super.callDecode(ctx, received, out);
         }
     }
 }

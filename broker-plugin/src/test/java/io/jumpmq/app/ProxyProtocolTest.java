@@ -110,12 +110,6 @@ class ProxyProtocolTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {BEFORE_CHECKSUM + "00000000", V2 + "2111000fc0000207c00002049c421628030000"})
-    void aWrongOrEmptyChecksumIsRefused(String header) {
-        assertThatThrownBy(() -> connect(header, "remote")).isInstanceOf(IOException.class);
-    }
-
     @Test
     void guestCannotLogInThroughALocalProxyFromElsewhere() throws Exception {
         assertThatThrownBy(() -> connect(V1, "guest")).isInstanceOf(AuthenticationFailureException.class);
