@@ -14,8 +14,6 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -33,11 +31,6 @@ final class HeapWatch implements AutoCloseable {
     /** The watch also looks whenever new objects have taken about this share of the heap. */
     private static final int LOOKS_PER_HEAP = 400;
 
-    /** A new object grows within this time, when its statistics are first sampled. */
-    private static final long NEW_OBJECT_MILLIS = 5_000;
-
-    private record Counted(long atMillis, long statisticsBytes) {}
-
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
     private static final List<MemoryPoolMXBean> POOLS = ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getType() == MemoryType.HEAP)
@@ -46,16 +39,13 @@ final class HeapWatch implements AutoCloseable {
     private final Node node;
     private final HeapGuard guard;
     private final MemoryBudget messages;
-    private final long heapBytes = Runtime.getRuntime().maxMemory();
+    private final long heapBytes = UsableHeap.bytes();
     private final HeapEstimate estimate = new HeapEstimate(heapBytes, nowMillis());
     private final GuardedTimer timer = new GuardedTimer("jumpmq-heap");
 
     private Census census;
     private long censusMillis;
     private long collections;
-
-    /** The results of the recent censuses, the oldest first. */
-    private final Deque<Counted> recentCounts = new ArrayDeque<>();
 
     // The values of HeapGuard.createdBytes at three events.
     private long createdAtCensus;
@@ -70,7 +60,6 @@ final class HeapWatch implements AutoCloseable {
         this.guard = node.broker().heap();
         this.messages = node.memory();
         this.census = guard.census();
-        recentCounts.add(new Counted(nowMillis(), 0));
     }
 
     /** Starts the watch. It returns when the guard knows the state of the heap, so call it before clients can connect. */
@@ -95,9 +84,9 @@ final class HeapWatch implements AutoCloseable {
         Sample now = sample();
         HeapLevel before = guard.usage().level();
         if (estimate.isDue(now)) {
-            if (!before.isAtLeast(HeapLevel.FULL) && MemoryRelease.collectsConcurrently()) {
-                limitGrowth(now);
-            }
+            guard.limitGrowth(
+                    createdAtLook + estimate.growthUntil(HeapLevel.FULL, now),
+                    createdAtLook + estimate.growthUntil(HeapLevel.EXHAUSTED, now));
             now = measure();
             estimate.measured(now);
         }
@@ -115,15 +104,6 @@ final class HeapWatch implements AutoCloseable {
         guard.whenCreated(createdAtLook + heapBytes / LOOKS_PER_HEAP, () -> timer.runSoon(this::look));
     }
 
-    /**
-     * A concurrent measurement takes seconds, in which a leak could fill the rest of the heap. So the heap counts as full until the
-     * result is known, if new objects have probably filled it.
-     */
-    private void limitGrowth(Sample now) {
-        HeapGuard.Usage full = new HeapGuard.Usage(HeapLevel.FULL, HeapLevel.FULL.bytes(heapBytes), heapBytes);
-        guard.whenCreated(createdAtLook + estimate.growthUntilFull(now), () -> guard.report(full));
-    }
-
     private Sample sample() {
         long collected = COLLECTORS.stream()
                 .mapToLong(GarbageCollectorMXBean::getCollectionCount)
@@ -136,7 +116,8 @@ final class HeapWatch implements AutoCloseable {
         // Counting visits every exchange, and in a cluster every queue, so an idle node with a roomy heap omits it.
         boolean mayHaveChanged = createdAtLook != createdAtCensus || guard.roomBytes() != Long.MAX_VALUE;
         long retainedBytes = retainedBytes();
-        boolean matters = retainedBytes > heapBytes / 4 || createdAtLook - createdAtCensus > heapBytes / 100;
+        boolean matters = retainedBytes + census.failoverBytes() > heapBytes / 4
+                || createdAtLook - createdAtCensus > heapBytes / 100;
         if (mayHaveChanged && matters && nowMillis() - censusMillis >= LOOK_MILLIS) {
             count();
         }
@@ -147,14 +128,7 @@ final class HeapWatch implements AutoCloseable {
         long extraBytes = guard.extraBytes();
         long uncountedBytes = guard.createdBytes() - createdAtCensus - (extraBytes - extraAtCensus);
         return new Sample(
-                nowMillis(), objectBytes + expectedBytes(), census.typicalBytes() + uncountedBytes, extraBytes);
-    }
-
-    /** What the existing objects do not take yet, but may need without any further declaration. */
-    private long expectedBytes() {
-        Counted earliest = recentCounts.peekFirst();
-        long unsampledBytes = earliest == null ? 0 : Math.max(0, census.statisticsBytes() - earliest.statisticsBytes);
-        return census.failoverBytes() + unsampledBytes;
+                nowMillis(), objectBytes, census.failoverBytes(), census.typicalBytes() + uncountedBytes, extraBytes);
     }
 
     private void count() {
@@ -162,8 +136,6 @@ final class HeapWatch implements AutoCloseable {
         extraAtCensus = guard.extraBytes();
         census = guard.census();
         censusMillis = nowMillis();
-        recentCounts.removeIf(count -> count.atMillis < censusMillis - NEW_OBJECT_MILLIS);
-        recentCounts.add(new Counted(censusMillis, census.statisticsBytes()));
     }
 
     private Sample measure() {

@@ -164,22 +164,23 @@ final class MemoryRelease {
     private static Collector ownCollector() {
         if (areOn("DisableExplicitGC")) {
             return Collector.OTHER;
-        } else if (areOn("UseG1GC", "ExplicitGCInvokesConcurrent", "G1PeriodicGCInvokesConcurrent")) {
+        } else if (collectsConcurrently()) {
             return Collector.CONCURRENT;
         }
         return areOn("UseSerialGC") ? Collector.SERIAL : Collector.OTHER;
     }
 
     /** Whether the node keeps running during {@link #collectAll}. */
-    static boolean collectsConcurrently() {
-        return ownCollector() == Collector.CONCURRENT;
+    private static boolean collectsConcurrently() {
+        return areOn("UseG1GC", "ExplicitGCInvokesConcurrent", "G1PeriodicGCInvokesConcurrent");
     }
 
     private static boolean areOn(String... names) {
         return Stream.of(names).allMatch(name -> Boolean.parseBoolean(option(name)));
     }
 
-    private static String option(String name) {
+    /** The value of one of the JVM's options. */
+    static String option(String name) {
         return options().getVMOption(name).getValue();
     }
 

@@ -216,8 +216,13 @@ public final class Broker {
         listeners.add(listener);
     }
 
-    /** Tells the listeners that a client of this node asks to consume; see {@link BrokerListener#consuming}. */
+    /**
+     * Admits a consumer of this node to a queue, and tells the listeners; see {@link BrokerListener#consuming}.
+     *
+     * @throws io.jumpmq.broker.heap.HeapFullException if the queue's node has no room for it
+     */
     public void consuming(QueueRecord queue, FieldTable arguments, boolean autoAck) {
+        heap.requireRoomAtLeader(queue);
         listeners.forEach(listener -> listener.consuming(queue, arguments, autoAck));
     }
 

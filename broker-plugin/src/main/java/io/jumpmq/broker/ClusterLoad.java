@@ -51,7 +51,7 @@ public final class ClusterLoad {
     public Load local() {
         return new Load(
                 backpressure.alarms(),
-                heap.usage().level(),
+                heap.level(),
                 vhostConnections.counts(name -> {
                     VirtualHost vhost = catalog.vhost(name);
                     return vhost != null && vhost.limits().maxConnections().isPresent();

@@ -49,7 +49,7 @@ class FullClusterListsTest {
                         .node()
                         .broker()
                         .heap()
-                        .report(new HeapGuard.Usage(HeapLevel.EXHAUSTED, HeapLevel.EXHAUSTED.bytes(HEAP), HEAP));
+                        .report(new HeapGuard.Usage(HeapLevel.EXHAUSTED, HeapLevel.EXHAUSTED.bytes(HEAP), 0, HEAP));
             }
 
             assertListed("queues", "name,messages,consumers", "leak-\\d+\t0\t0", 600);

@@ -45,7 +45,7 @@ class FullHeapTest {
     }
 
     private void reach(HeapLevel level) {
-        broker.heap().report(new HeapGuard.Usage(level, level.bytes(HEAP), HEAP));
+        broker.heap().report(new HeapGuard.Usage(level, level.bytes(HEAP), 0, HEAP));
     }
 
     private Channel channel(String user) throws Exception {
@@ -128,29 +128,21 @@ class FullHeapTest {
     }
 
     @Test
-    void aConnectionThatLeaksLeavesTheReserveToTheOthers() throws Throwable {
-        Channel leaking = channel("app");
-        declareOrders(leaking);
-        Connection connection = leaking.getConnection();
+    void aFullHeapAdmitsAFleetOfWorkers() throws Throwable {
         reach(HeapLevel.FULL);
 
-        // Temporary queues that are deleted again do not add up.
-        repeat(100, () -> leaking.queueDelete(leaking.queueDeclare().getQueue()));
-        assertRefused("consumer", () -> repeat(1_000, () -> leaking.basicConsume("orders", (t, m) -> {}, t -> {})));
-        assertRefused("channel", () -> repeat(1_000, connection::createChannel));
-        work("app");
-
-        Channel declaring = channel("other");
-        assertRefused("queue", () -> repeat(1_000, declaring::queueDeclare));
-        work("app");
+        repeat(60, () -> work("app"));
+        Channel channel = channel("app");
+        String queue = channel.queueDeclare().getQueue();
+        repeat(200, () -> channel.basicConsume(queue, (tag, message) -> {}, tag -> {}));
+        repeat(100, channel.getConnection()::createChannel);
     }
 
     @Test
-    void aUserWhoLeaksConnectionsLeavesTheReserveToTheOthers() throws Exception {
+    void theProblemNamesTheUserWhoLeaksConnections() throws Throwable {
+        repeat(20, () -> channel("app"));
         reach(HeapLevel.FULL);
 
-        assertThatThrownBy(() -> repeat(100, () -> channel("app"))).hasStackTraceContaining("not enough memory");
-        work("other");
         assertThat(new HeapProblem(server.running().node(), vhost -> true).cause())
                 .contains("connections in vhost '/' of user 'app'");
         assertThat(new HeapProblem(server.running().node(), vhost -> false).cause())
@@ -158,30 +150,50 @@ class FullHeapTest {
     }
 
     @Test
-    void aUserKeepsWhatItHadAndItsWorkersReconnect() throws Throwable {
-        repeat(50, () -> channel("app"));
-        reach(HeapLevel.FULL);
-
-        repeat(50, () -> channel("app").getConnection().close());
-        work("app");
-    }
-
-    @Test
-    void temporaryObjectsAreLimitedForEachConnectionAndForEachUser() throws Throwable {
+    void aFullHeapLimitsTheTemporaryObjectsOfEachConnection() throws Throwable {
         Channel channel = channel("app");
+        Channel leaking = channel("app");
         String replies = channel.queueDeclare().getQueue();
         reach(HeapLevel.FULL);
 
+        // Temporary queues that are deleted again do not add up.
+        repeat(100, () -> leaking.queueDelete(leaking.queueDeclare().getQueue()));
         for (int i = 0; i < 32; i++) {
             channel.queueBind(replies, "amq.direct", "key" + i);
         }
         assertRefused("binding", () -> channel.queueBind(replies, "amq.direct", "more"));
         work("app");
+    }
 
+    @Test
+    void aLeakOfAutoDeleteQueuesGainsNothingByReconnecting() throws Throwable {
+        reach(HeapLevel.FULL);
         Channel first = channel("other");
-        Channel second = channel("other");
-        repeat(20, first::queueDeclare);
-        assertRefused("queue", () -> repeat(20, second::queueDeclare));
+        repeat(32, () -> first.queueDeclare("", false, false, true, null));
+        long withConnection = broker.heap().census().typicalBytes();
+        first.getConnection().close();
+        // A connection counts 8 kB, and its channel 2 kB.
+        await().until(() -> broker.heap().census().typicalBytes() == withConnection - 10_000);
+
+        assertRefused("queue", () -> channel("other").queueDeclare("", false, false, true, null));
+        work("app");
+    }
+
+    @Test
+    void aLeakIsStoppedWhileTheHeapIsBeingMeasured() throws Throwable {
+        Channel channel = channel("app");
+        declareOrders(channel);
+        reach(HeapLevel.HIGH);
+        long created = broker.heap().createdBytes();
+        broker.heap().limitGrowth(created + 50_000, created + 200_000);
+
+        Channel leaking = channel("other");
+        assertRefused("queue", () -> repeat(10, () -> leaking.queueDeclare("", true, false, false, null)));
+        work("app");
+        assertRefused("consumer", () -> repeat(200, () -> channel.basicConsume("orders", (t, m) -> {}, t -> {})));
+
+        reach(HeapLevel.HIGH);
+        channel("other").queueDeclare("", true, false, false, null);
     }
 
     @Test
@@ -195,20 +207,29 @@ class FullHeapTest {
     }
 
     @Test
-    void anotherNodeThatIsExhaustedRefusesConsumersButNotConnections() throws Exception {
+    void anExhaustedNodeKeepsOutOnlyTheConsumersOfItsOwnQueues() throws Exception {
         reach(HeapLevel.NORMAL);
         declareOrders(channel("app"));
         broker.heap().reportOthers(Map.of(NodeId.of(1, 2), HeapLevel.EXHAUSTED));
-
         Channel channel = channel("app");
+        channel.basicConsume("orders", (tag, message) -> {}, tag -> {});
+
+        NodeId leader = broker.catalog()
+                .requireVhost("/")
+                .requireQueue("orders")
+                .leaderNode()
+                .node();
+        broker.heap().reportOthers(Map.of(leader, HeapLevel.EXHAUSTED));
         assertRefused("consumer", () -> channel.basicConsume("orders", (tag, message) -> {}, tag -> {}));
     }
 
     @Test
     void anExhaustedHeapAdmitsOnlyAdministrators() throws Exception {
+        Connection earlier = channel("guest").getConnection();
         reach(HeapLevel.EXHAUSTED);
 
         assertRefused("connection", () -> channel("app"));
+        earlier.createChannel().queueDelete("leaked");
         assertThat(channel("guest").isOpen()).isTrue();
     }
 
@@ -222,8 +243,7 @@ class FullHeapTest {
         tool.queueDelete("leaked");
         assertRefused("channel", () -> repeat(10, tool.getConnection()::createChannel));
 
-        // The user's part of the reserve holds 32 connections with a channel each, and 16 more are spare.
-        await().until(() -> connections.stream().filter(Connection::isOpen).count() <= 1 + 32 + 16);
+        await().until(() -> connections.stream().filter(Connection::isOpen).count() <= 1 + 16);
         assertThat(connections.get(40).getCloseReason()).hasMessageContaining("room for another administrator's login");
         worker.queueDelete("leaked");
     }
@@ -233,7 +253,7 @@ class FullHeapTest {
         Principal administrator = Objects.requireNonNull(broker.catalog().user("guest"));
         List<String> closed = new ArrayList<>();
         Consumer<String> logIn = host -> broker.heap().connect("/", administrator, host, reason -> closed.add(host));
-        reach(HeapLevel.FULL);
+        reach(HeapLevel.EXHAUSTED);
         IntStream.range(0, 100).forEach(i -> logIn.accept("application"));
 
         logIn.accept("operator");
@@ -242,9 +262,9 @@ class FullHeapTest {
 
         // Once the heap has had room, they are ordinary connections.
         closed.clear();
-        reach(HeapLevel.HIGH);
         reach(HeapLevel.FULL);
-        IntStream.range(0, 50).forEach(i -> logIn.accept("operator"));
+        reach(HeapLevel.EXHAUSTED);
+        IntStream.range(0, 16).forEach(i -> logIn.accept("operator"));
         assertThat(closed).isEmpty();
     }
 
@@ -260,10 +280,14 @@ class FullHeapTest {
         HeapProblem exhausted = new HeapProblem(server.running().node(), vhost -> true);
         assertThat(exhausted.cause()).contains("Only administrators can connect.");
         assertThat(exhausted.advice()).contains("only after a restart with a larger heap");
+    }
 
-        broker.heap().report(new HeapGuard.Usage(HeapLevel.FULL, HEAP / 100 * 93, HEAP));
-        assertThat(new HeapProblem(server.running().node(), vhost -> true).advice())
-                .contains("only after a restart with a larger heap");
+    @Test
+    void theProblemTellsTheReserveFromTheObjects() {
+        broker.heap().report(new HeapGuard.Usage(HeapLevel.FULL, 4 << 20, 10 << 20, HEAP));
+
+        assertThat(new HeapProblem(server.running().node(), vhost -> true).cause())
+                .contains("14 MiB of the heap's 16 MiB", "10 MiB that are reserved for a failover");
     }
 
     @Test
@@ -304,6 +328,14 @@ class FullHeapTest {
                 .hasMessageContainingAll("the 400 new objects", "-Xmx256m");
         assertThat(broker.catalog().requireVhost("/").queues()).isEmpty();
 
+        broker.heap().report(new HeapGuard.Usage(HeapLevel.HIGH, HEAP / 4, HEAP / 2, HEAP));
+        assertThatThrownBy(() -> broker.commands()
+                        .importAll(queues.subList(0, 200), "guest")
+                        .join())
+                .as("the reserve for a failover")
+                .hasMessageContaining("the 200 new objects");
+
+        reach(HeapLevel.HIGH);
         broker.commands().importAll(queues.subList(0, 200), "guest").join();
         reach(HeapLevel.EXHAUSTED);
         broker.commands().importAll(queues.subList(0, 200), "guest").join();

@@ -34,6 +34,11 @@ class HeapExhaustionIT extends DrillScenario {
                {"src-uri": "amqp://", "src-exchange": "amq.topic", "dest-uri": "amqp://", "dest-queue": "idle"}}]}""";
 
     private static final List<String> SERIAL = List.of(HEAP);
+
+    /** The young generation cannot reach its maximum, as with the launcher's options in so small a heap. */
+    private static final List<String> STUNTED =
+            List.of(HEAP, "-Xms24m", "-XX:MaxNewSize=64m", "-XX:NewRatio=1", "-XX:SurvivorRatio=3");
+
     private static final List<String> G1 =
             List.of("-Xmx128m", "-XX:-UseSerialGC", "-XX:+UseG1GC", "-XX:+ExplicitGCInvokesConcurrent");
 
@@ -178,7 +183,9 @@ class HeapExhaustionIT extends DrillScenario {
         leak(node, leak, new SplittableRandom(seed));
 
         assertThat(awaitRow(node, MEMORY_ALARM).cause()).as("seed %d", seed).contains(leak.named + " in vhost '/'");
-        if (leak != Leak.CHANNELS) { // That leak has used up its user's part of the reserve.
+        if (leak == Leak.CONSUMERS || leak == Leak.CHANNELS) {
+            jobs.channel(node).queueDelete("unused"); // These leaks stop only where administrators alone are served.
+        } else {
             assertServes(node);
         }
         if (leak == Leak.BINDINGS) {
@@ -199,6 +206,15 @@ class HeapExhaustionIT extends DrillScenario {
 
         assertServes(node);
         restart(node);
+        assertServes(node);
+    }
+
+    @Test
+    @Tag("slow")
+    void onlyTheHeapThatTheCollectorWillUseCounts() throws Exception {
+        NodeProcess node = start(STUNTED);
+        leak(node, Leak.QUEUES, new SplittableRandom(0));
+
         assertServes(node);
     }
 

@@ -1,10 +1,12 @@
 package io.jumpmq.broker.heap;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A count of a node's objects. Any thread may take it, so it may miss changes that happen meanwhile. */
 public final class Census {
-    /** The part of a queue's typical size that only its leader's node has. */
-    private static final long LEADER_BYTES = 10_000;
+    /** What a queue of a cluster takes on every node. */
+    private static final long RECORD_BYTES = 2_000;
 
-    /** What a node needs to take over a replicated queue. It keeps half of that; the rest is for the work of the failover and of the return. */
-    private static final long TAKEOVER_BYTES = 28_000;
+    /** What it takes in addition on its leader's node. */
+    private static final long LEADER_BYTES = 13_000;
 
     /**
      * The objects of one kind in one virtual host.
@@ -28,7 +30,6 @@ public final class Census {
     public record Group(ObjectKind kind, String vhost, String user, long count, String example) {}
 
     private long typicalBytes;
-    private long statisticsBytes;
     private long failoverBytes;
     private @Nullable Group largest;
     private long largestBytes;
@@ -36,17 +37,17 @@ public final class Census {
     private long secondBytes;
 
     Census(Catalog catalog, NodeId self, Iterable<UserObjects> users) {
-        Map<NodeId, Long> inherited = new HashMap<>();
+        Map<NodeId, Long> followed = new HashMap<>();
         for (VirtualHost vhost : catalog.vhosts()) {
             long itsBindings = 0;
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 itsBindings += exchange.bindings.size();
             }
             int itsQueues = vhost.queues().size();
-            long ledElsewhere = catalog.cluster().founded() == null ? 0 : countLedElsewhere(vhost, self, inherited);
+            long ledElsewhere = catalog.cluster().founded() == null ? 0 : countLedElsewhere(vhost, self, followed);
             add(
                     new Group(ObjectKind.QUEUE, vhost.name(), "", itsQueues, ""),
-                    itsQueues * ObjectKind.QUEUE.typicalBytes() - ledElsewhere * LEADER_BYTES);
+                    itsQueues * queueBytes(catalog) - ledElsewhere * LEADER_BYTES);
             add(ObjectKind.BINDING, vhost.name(), "", itsBindings);
             add(ObjectKind.EXCHANGE, vhost.name(), "", vhost.exchanges().size());
             add(ObjectKind.POLICY, vhost.name(), "", vhost.policies().size());
@@ -60,15 +61,30 @@ public final class Census {
                 add(kind, user.vhost(), user.name(), user.count(kind));
             }
         }
-        failoverBytes = inherited.values().stream().max(Long::compare).orElse(0L);
-        typicalBytes += failoverBytes;
+        followed.keySet().removeIf(leader -> !hasQuorumWithout(leader, catalog.cluster()));
+        failoverBytes =
+                LEADER_BYTES * followed.values().stream().max(Long::compare).orElse(0L);
+    }
+
+    /** The typical size of a queue on its leader's node. A follower takes and reserves as much. */
+    static long queueBytes(Catalog catalog) {
+        return catalog.cluster().founded() == null ? ObjectKind.QUEUE.typicalBytes() : RECORD_BYTES + LEADER_BYTES;
+    }
+
+    /** The catalog chooses new leaders, so no queue fails over unless a majority of the nodes remains. */
+    private static boolean hasQuorumWithout(NodeId failed, ClusterRecord cluster) {
+        long remaining = cluster.members().stream()
+                .map(Member::id)
+                .filter(node -> !node.equals(failed) && cluster.availability().isUp(node))
+                .count();
+        return remaining > cluster.size() / 2;
     }
 
     /**
-     * Also adds up, for each other node, the queues that this node may have to take over from it. That can be all that this node
+     * Also counts, for each other node, the queues that this node may have to take over from it. That can be all that this node
      * follows, because the other followers may lead more queues already, or be out of sync.
      */
-    private static long countLedElsewhere(VirtualHost vhost, NodeId self, Map<NodeId, Long> inherited) {
+    private static long countLedElsewhere(VirtualHost vhost, NodeId self, Map<NodeId, Long> followed) {
         long count = 0;
         for (QueueRecord queue : vhost.queues()) {
             NodeId leader = queue.leaderNode().node();
@@ -76,7 +92,7 @@ public final class Census {
                 count++;
                 ReplicaSet replicas = queue.replicas();
                 if (replicas != null && replicas.replicaOn(self) != null) {
-                    inherited.merge(leader, TAKEOVER_BYTES, Long::sum);
+                    followed.merge(leader, 1L, Long::sum);
                 }
             }
         }
@@ -91,7 +107,6 @@ public final class Census {
 
     private void add(Group group, long bytes) {
         typicalBytes += bytes;
-        statisticsBytes += group.count * group.kind.statisticsBytes();
         if (bytes > largestBytes) {
             secondBytes = largestBytes;
             second = largest;
@@ -103,17 +118,12 @@ public final class Census {
         }
     }
 
-    /** What all objects would take if they had their kinds' typical sizes, plus the {@link #failoverBytes}. */
+    /** What all objects would take if they had their kinds' typical sizes. */
     public long typicalBytes() {
         return typicalBytes;
     }
 
-    /** What the objects' statistics take, once the node has sampled them. */
-    public long statisticsBytes() {
-        return statisticsBytes;
-    }
-
-    /** What this node would need in addition, if the node failed from which it would take over the most queues. */
+    /** What this node would need in addition, after the costliest failure of one more node that leaves a quorum. */
     public long failoverBytes() {
         return failoverBytes;
     }

@@ -3,20 +3,21 @@ package io.jumpmq.broker.heap;
 import io.jumpmq.value.ReplyCode;
 import java.util.EnumMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Counts one connection, with its channels, consumers and links, and asks the {@link HeapGuard} for more. Not thread-safe. */
 public final class ConnectionObjects {
     private final HeapGuard guard;
     private final UserObjects user;
-    private final boolean isAdministrator;
+    private final SpareConnections.@Nullable Login administrator;
     private final Map<ObjectKind, Integer> counts = new EnumMap<>(ObjectKind.class);
     private long typicalBytes;
     private boolean isClosed;
 
-    ConnectionObjects(HeapGuard guard, UserObjects user, boolean isAdministrator) {
+    ConnectionObjects(HeapGuard guard, UserObjects user, SpareConnections.@Nullable Login administrator) {
         this.guard = guard;
         this.user = user;
-        this.isAdministrator = isAdministrator;
+        this.administrator = administrator;
         counts.put(ObjectKind.CONNECTION, 1);
     }
 
@@ -33,8 +34,9 @@ public final class ConnectionObjects {
         return user;
     }
 
-    boolean isAdministrator() {
-        return isAdministrator;
+    /** Null if the user is no administrator. */
+    SpareConnections.@Nullable Login administrator() {
+        return administrator;
     }
 
     /** What its channels, consumers and links would take at their typical sizes. */

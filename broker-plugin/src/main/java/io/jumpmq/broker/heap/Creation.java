@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param vhost empty for an object outside virtual hosts
  * @param name for a binding, the name of its destination
  * @param connection null for an operator's object, such as a policy
- * @param mayUseReserve whether a worker may need the object to reconnect, or an operator to clean up
+ * @param isUrgent whether a worker may need the object to reconnect, or an operator to clean up, so that a full heap still admits it
  */
 record Creation(
         ObjectKind kind,
         String vhost,
         String name,
         @Nullable ConnectionId connection,
-        boolean mayUseReserve) {
+        boolean isUrgent) {
 
     /** Returns null if the command adds no object, as when that object exists. Call it on the catalog's loop. */
     static @Nullable Creation of(Command command, Catalog catalog) {

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 final class Creations {
     private static final int REMEMBERED = 1_000;
 
-    /** How many objects one connection may have in the reserve. A user's policies and the like count as one connection's. */
-    static final int IN_RESERVE_PER_CONNECTION = 32;
+    /** How many urgent objects a full heap admits for one connection. A user's policies and the like count as one connection's. */
+    static final int URGENT_PER_CONNECTION = 32;
 
     private record ByUser(Creation creation, String user) {}
 
@@ -24,7 +24,7 @@ final class Creations {
     private final Deque<ByUser> recent = new ArrayDeque<>();
 
     /** What each user has created since the heap became full. */
-    private final Map<String, List<Creation>> inReserve = new HashMap<>();
+    private final Map<String, List<Creation>> urgent = new HashMap<>();
 
     Creations(Catalog catalog) {
         this.catalog = catalog;
@@ -53,12 +53,17 @@ final class Creations {
                 .orElse(group);
     }
 
-    /** Counts objects against their user's and their connection's part of the reserve, or returns false if they exceed it. */
-    synchronized boolean tryReserve(List<Creation> wanted, String user, long userBytes) {
-        List<Creation> held = inReserve.computeIfAbsent(user, unused -> new ArrayList<>());
-        if (!fit(wanted, held, userBytes)) {
+    /**
+     * Counts urgent objects, or returns false if their connection would have too many. An auto-delete queue can outlast its
+     * connection, so the user's total is limited too.
+     *
+     * @param connections how many connections the user has now
+     */
+    synchronized boolean tryAddUrgent(List<Creation> wanted, String user, long connections) {
+        List<Creation> held = urgent.computeIfAbsent(user, unused -> new ArrayList<>());
+        if (!fit(wanted, held, connections)) {
             held.removeIf(creation -> !creation.exists(catalog));
-            if (!fit(wanted, held, userBytes)) {
+            if (!fit(wanted, held, connections)) {
                 return false;
             }
         }
@@ -66,22 +71,16 @@ final class Creations {
         return true;
     }
 
-    private static boolean fit(List<Creation> wanted, List<Creation> held, long userBytes) {
+    private static boolean fit(List<Creation> wanted, List<Creation> held, long connections) {
         long ofConnection = held.stream()
                 .filter(creation ->
                         Objects.equals(creation.connection(), wanted.get(0).connection()))
                 .count();
-        return ofConnection + wanted.size() <= IN_RESERVE_PER_CONNECTION
-                && typicalBytes(held) + typicalBytes(wanted) <= userBytes;
+        return ofConnection + wanted.size() <= URGENT_PER_CONNECTION
+                && held.size() + wanted.size() <= URGENT_PER_CONNECTION * Math.max(1, connections);
     }
 
-    static long typicalBytes(List<Creation> creations) {
-        return creations.stream()
-                .mapToLong(creation -> creation.kind().typicalBytes())
-                .sum();
-    }
-
-    synchronized void clearReserve() {
-        inReserve.clear();
+    synchronized void forgetUrgent() {
+        urgent.clear();
     }
 }

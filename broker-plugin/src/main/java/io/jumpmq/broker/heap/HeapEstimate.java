@@ -9,6 +9,8 @@ package io.jumpmq.broker.heap;
  *
  * <p>A measurement also finds what a burst of requests holds at that moment. So it counts at once only as far as new objects
  * explain it, and otherwise when a second one confirms it, some seconds later or after further objects were added.
+ *
+ * <p>The reserve for a failover counts towards all levels but the highest.
  */
 public final class HeapEstimate {
     private static final long FIRST_REST_MILLIS = 5_000;
@@ -20,20 +22,15 @@ public final class HeapEstimate {
     /** What a node without objects takes. */
     private static final long BASE_BYTES = 12 << 20;
 
-    /** What a start leaves for the returning workers, in percent of the heap, even if an earlier release has overfilled it. */
-    private static final int LEAST_RESERVE = 3;
-
-    /** Beyond this percentage, further connections would end the node. */
-    private static final int END_OF_RESERVE = 96;
-
     /**
      * What is known about the heap without a measurement.
      *
      * @param boundBytes the most that the objects can take; it includes garbage
+     * @param failoverBytes see {@link Census#failoverBytes}
      * @param typicalBytes see {@link Census#typicalBytes}
      * @param extraBytes see {@link HeapGuard#extraBytes}
      */
-    public record Sample(long nowMillis, long boundBytes, long typicalBytes, long extraBytes) {}
+    public record Sample(long nowMillis, long boundBytes, long failoverBytes, long typicalBytes, long extraBytes) {}
 
     private final long heapBytes;
 
@@ -52,17 +49,13 @@ public final class HeapEstimate {
     /** How many times their typical size the objects took that were added before the last measurement. */
     private double scale = 1;
 
-    /** Where {@link HeapLevel#EXHAUSTED} begins. */
-    private long exhaustedBytes;
-
     private long restMillis = FIRST_REST_MILLIS;
     private HeapLevel level = HeapLevel.NORMAL;
 
     public HeapEstimate(long heapBytes, long nowMillis) {
         this.heapBytes = heapBytes;
         this.stepBytes = heapBytes / 100;
-        this.exhaustedBytes = HeapLevel.EXHAUSTED.bytes(heapBytes);
-        this.measured = new Sample(nowMillis, BASE_BYTES, 0, 0);
+        this.measured = new Sample(nowMillis, BASE_BYTES, 0, 0, 0);
     }
 
     /** Whether the heap should be measured now. */
@@ -70,10 +63,13 @@ public final class HeapEstimate {
         long restedMillis = now.nowMillis - measured.nowMillis;
         // The bound lags behind large objects until the next collection of the young generation.
         long likelyBytes = Math.max(now.boundBytes, measured.boundBytes + (long) (scale * growthBytes(now)));
+        HeapLevel next = level.next();
+        long reservedBytes = next.countedOf(Math.max(0, now.failoverBytes - measured.failoverBytes));
         boolean mayHaveRisen = level != HeapLevel.EXHAUSTED
-                && likelyBytes >= Math.max(beginningOf(level.next()), measured.boundBytes + stepBytes);
+                && likelyBytes >= beginningOf(next, now)
+                && likelyBytes + reservedBytes >= measured.boundBytes + stepBytes;
         // A warning can wait for notable growth. A refusal cannot, because the new objects may be unusually large.
-        if (mayHaveRisen && growthBytes(now) > (level == HeapLevel.NORMAL ? stepBytes : 0)) {
+        if (mayHaveRisen && growthBytes(now) + reservedBytes > (level == HeapLevel.NORMAL ? stepBytes : 0)) {
             return true;
         }
         if (level == HeapLevel.NORMAL && doubtedSinceMillis == Long.MAX_VALUE) {
@@ -84,11 +80,11 @@ public final class HeapEstimate {
     }
 
     /**
-     * The typical size of the further objects that would probably fill the heap. Garbage does not lower it. The typical sizes may be too
+     * The typical size of the further objects that would probably reach a level. Garbage does not lower it. The typical sizes may be too
      * large, so it always leaves room for slow growth.
      */
-    public long growthUntilFull(Sample now) {
-        double leftBytes = HeapLevel.FULL.bytes(heapBytes) - believedBytes - scale * growthBytes(now);
+    public long growthUntil(HeapLevel some, Sample now) {
+        double leftBytes = beginningOf(some, now) - believedBytes - scale * growthBytes(now);
         return (long) (Math.max(2.0 * stepBytes, leftBytes) / scale);
     }
 
@@ -98,25 +94,27 @@ public final class HeapEstimate {
 
     /** Takes a measurement from before any client could connect, which therefore includes no burst. */
     public void measuredAtStart(Sample exact) {
-        exhaustedBytes = Math.max(
-                exhaustedBytes, Math.min(exact.boundBytes + LEAST_RESERVE * stepBytes, END_OF_RESERVE * stepBytes));
         believe(exact, exact.boundBytes);
     }
 
-    private long beginningOf(HeapLevel some) {
-        return some == HeapLevel.EXHAUSTED ? exhaustedBytes : some.bytes(heapBytes);
+    /** The bytes of objects at which a level begins. */
+    private long beginningOf(HeapLevel some, Sample now) {
+        return some.bytes(heapBytes) - some.countedOf(now.failoverBytes);
     }
 
-    private HeapLevel levelOf(long bytes) {
-        return HeapLevel.of(
-                bytes < exhaustedBytes ? Math.min(bytes, HeapLevel.FULL.bytes(heapBytes)) : bytes, heapBytes);
+    private HeapLevel levelOf(long bytes, Sample now) {
+        HeapLevel reached = HeapLevel.NORMAL;
+        while (reached != HeapLevel.EXHAUSTED && bytes >= beginningOf(reached.next(), now)) {
+            reached = reached.next();
+        }
+        return reached;
     }
 
     /** Takes a measurement: a sample whose bound includes no garbage. */
     public void measured(Sample exact) {
         long growthBytes = growthBytes(exact);
         long explainedBytes = Math.max(0, believedBytes + growthBytes + stepBytes);
-        HeapLevel shown = levelOf(exact.boundBytes);
+        HeapLevel shown = levelOf(exact.boundBytes, exact);
         boolean isConfirmed = exact.nowMillis - FIRST_REST_MILLIS >= doubtedSinceMillis
                 || (doubtedSinceMillis != Long.MAX_VALUE && growthBytes >= stepBytes / LARGEST_SCALE);
         if (growthBytes >= stepBytes / 2) {
@@ -140,17 +138,17 @@ public final class HeapEstimate {
         measured = exact;
         believedBytes = bytes;
         HeapLevel before = level;
-        HeapLevel reached = levelOf(bytes);
+        HeapLevel reached = levelOf(bytes, exact);
         if (reached.isAtLeast(level)) {
             level = reached;
         } else {
-            lowerTo(bytes);
+            lowerTo(bytes, exact);
         }
         restMillis = level == before ? Math.min(2 * restMillis, LONGEST_REST_MILLIS) : FIRST_REST_MILLIS;
     }
 
-    private void lowerTo(long bytes) {
-        HeapLevel left = levelOf(bytes + 2 * stepBytes);
+    private void lowerTo(long bytes, Sample now) {
+        HeapLevel left = levelOf(bytes + 2 * stepBytes, now);
         if (!left.isAtLeast(level)) {
             level = left;
         }
@@ -160,13 +158,13 @@ public final class HeapEstimate {
     public HeapGuard.Usage usage(Sample now) {
         long bytes = Math.max(0, Math.min(now.boundBytes, believedBytes + now.typicalBytes - measured.typicalBytes));
         HeapLevel before = level;
-        lowerTo(believedBytes + Math.min(0, now.typicalBytes - measured.typicalBytes));
+        lowerTo(believedBytes + Math.min(0, now.typicalBytes - measured.typicalBytes), now);
         if (level != before) {
             // The typical sizes may be too large, so growth counts from here on, and a measurement follows soon.
             believedBytes = bytes;
-            measured = new Sample(now.nowMillis, bytes, now.typicalBytes, now.extraBytes);
+            measured = new Sample(now.nowMillis, bytes, now.failoverBytes, now.typicalBytes, now.extraBytes);
             restMillis = FIRST_REST_MILLIS;
         }
-        return new HeapGuard.Usage(level, bytes, heapBytes);
+        return new HeapGuard.Usage(level, bytes, now.failoverBytes, heapBytes);
     }
 }

@@ -3,6 +3,7 @@ package io.jumpmq.broker.heap;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.catalog.log.CommandGate;
 import io.jumpmq.broker.cluster.Member;
@@ -26,21 +27,11 @@ import org.jspecify.annotations.Nullable;
  * Refuses new objects while the heap of this node, or of another node of its cluster, is full. It refuses nothing until it
  * gets a {@link Usage}, which an embedded broker never does. Thread-safe.
  *
- * <p>The heap between the levels {@code FULL} and {@code EXHAUSTED} is the <i>reserve</i>. It is for connections, with their
- * channels, consumers and temporary queues, and for an operator's policies and users. Each user and each connection gets only
- * a part of it, so that an application which leaks such objects cannot lock out the others. An administrator who has used
- * up that part still gets {@link SpareConnections}.
+ * <p>Lasting objects stop at {@link HeapLevel#FULL}, which includes the reserve for a failover. What a worker needs stops only
+ * at {@link HeapLevel#EXHAUSTED}, which does not: connections, channels, consumers, and a few temporary queues for each
+ * connection. Administrators then still get {@link SpareConnections}.
  */
 public final class HeapGuard implements CommandGate {
-    /** A user's part of the reserve is the heap divided by this, for its connections and again for its declarations. */
-    private static final int USER_DIVISOR = 50;
-
-    /** A connection whose channels and consumers take the heap divided by this gets no more from the reserve. */
-    private static final int CONNECTION_DIVISOR = 128;
-
-    /** What a spare connection's channels, consumers and links may take. It is enough for a tool. */
-    private static final long SPARE_BYTES = 16_000;
-
     /** Objects and messages together may fill this much of the heap. The collector needs the rest. */
     private static final int USABLE_PERCENT = 92;
 
@@ -52,14 +43,18 @@ public final class HeapGuard implements CommandGate {
 
     private static final long WORD_BYTES = 200;
 
-    private static final String DISPLACED =
-            "not enough memory: the heap is full, and this connection was closed to make room"
-                    + " for another administrator's login. Delete or close the objects that 'jumpmq problems' names";
-
-    /** What the objects of this node take. {@code heapBytes} is 0 if nothing measures the heap. */
-    public record Usage(HeapLevel level, long objectBytes, long heapBytes) {}
-
-    private record Fullest(NodeId node, HeapLevel level) {}
+    /**
+     * What the objects of this node take.
+     *
+     * @param failoverBytes see {@link Census#failoverBytes}
+     * @param heapBytes 0 if nothing measures the heap
+     */
+    public record Usage(HeapLevel level, long objectBytes, long failoverBytes, long heapBytes) {
+        /** The objects and the reserve together. */
+        public long neededBytes() {
+            return objectBytes + failoverBytes;
+        }
+    }
 
     private final Catalog catalog;
     private final NodeId self;
@@ -71,58 +66,48 @@ public final class HeapGuard implements CommandGate {
     private final AtomicLong extraBytes = new AtomicLong();
     private final AtomicLong wakeAtBytes = new AtomicLong(Long.MAX_VALUE);
     private volatile Runnable wake = () -> {};
-    private volatile Usage usage = new Usage(HeapLevel.NORMAL, 0, 0);
-    private volatile Fullest fullest;
-    private Map<NodeId, HeapLevel> others = Map.of();
+    private volatile Usage usage = new Usage(HeapLevel.NORMAL, 0, 0, 0);
+    private volatile Map<NodeId, HeapLevel> others = Map.of();
+
+    // During a measurement, the values of createdBytes at which the two refusing levels begin.
+    private volatile long fullAtBytes = Long.MAX_VALUE;
+    private volatile long exhaustedAtBytes = Long.MAX_VALUE;
 
     public HeapGuard(Catalog catalog, NodeId self, MemoryBudget messages) {
         this.catalog = catalog;
         this.self = self;
         this.messages = messages;
         this.creations = new Creations(catalog);
-        this.fullest = new Fullest(self, HeapLevel.NORMAL);
     }
 
     // Reports to the guard.
 
     /** Sets the state of this node's heap. Messages then get no more memory than the objects leave. */
     public void report(Usage now) {
-        synchronized (this) {
-            boolean fills = isFull(now.level) && !isFull(usage.level);
-            usage = now;
-            findFullest(fills);
-        }
-        if (!isFull(now.level)) {
+        usage = now;
+        fullAtBytes = Long.MAX_VALUE;
+        exhaustedAtBytes = Long.MAX_VALUE;
+        if (now.level != HeapLevel.EXHAUSTED) {
             spare.clear();
+        }
+        if (nodeAt(HeapLevel.FULL) == null) {
+            creations.forgetUrgent();
         }
         messages.confine(roomBytes());
     }
 
+    /**
+     * Until the next {@link #report}, raises the level when {@link #createdBytes} reaches these values. A measurement can take
+     * seconds, in which a leak could fill the rest of the heap.
+     */
+    public void limitGrowth(long fullAtBytes, long exhaustedAtBytes) {
+        this.fullAtBytes = fullAtBytes;
+        this.exhaustedAtBytes = exhaustedAtBytes;
+    }
+
     /** Sets the levels that the reachable other nodes have reported. */
-    public synchronized void reportOthers(Map<NodeId, HeapLevel> levels) {
+    public void reportOthers(Map<NodeId, HeapLevel> levels) {
         others = levels;
-        findFullest(false);
-    }
-
-    private void findFullest(boolean hasFilledHere) {
-        Fullest found = new Fullest(self, usage.level);
-        for (Map.Entry<NodeId, HeapLevel> other : others.entrySet()) {
-            if (!found.level.isAtLeast(other.getValue())) {
-                found = new Fullest(other.getKey(), other.getValue());
-            }
-        }
-        boolean fills = isFull(found.level) && !isFull(fullest.level);
-        if (fills) {
-            creations.clearReserve();
-        }
-        if (fills || hasFilledHere) {
-            users.values().forEach(UserObjects::mark);
-        }
-        fullest = found;
-    }
-
-    private static boolean isFull(HeapLevel level) {
-        return level.isAtLeast(HeapLevel.FULL);
     }
 
     /** Counts what a change adds to the heap, through whichever node it has come. */
@@ -167,13 +152,36 @@ public final class HeapGuard implements CommandGate {
         return usage;
     }
 
-    /** The part of the heap that the objects leave for messages and requests; unlimited while they take under a third. */
+    /** The level by which this node's heap refuses objects now; see {@link #limitGrowth}. */
+    public HeapLevel level() {
+        HeapLevel reported = usage.level;
+        long created = createdBytes.get();
+        if (created >= exhaustedAtBytes) {
+            return HeapLevel.EXHAUSTED;
+        }
+        return created >= fullAtBytes && !reported.isAtLeast(HeapLevel.FULL) ? HeapLevel.FULL : reported;
+    }
+
+    /** A node that has reached a level, preferably this one. */
+    private @Nullable NodeId nodeAt(HeapLevel least) {
+        if (level().isAtLeast(least)) {
+            return self;
+        }
+        for (Map.Entry<NodeId, HeapLevel> other : others.entrySet()) {
+            if (other.getValue().isAtLeast(least)) {
+                return other.getKey();
+            }
+        }
+        return null;
+    }
+
+    /** The part of the heap that the objects and the reserve leave for messages and requests; unlimited while they take under a third. */
     public long roomBytes() {
         Usage now = usage;
         long percent = now.heapBytes / 100;
-        return now.objectBytes <= now.heapBytes / 3
+        return now.neededBytes() <= now.heapBytes / 3
                 ? Long.MAX_VALUE
-                : Math.max(LEAST_ROOM_PERCENT * percent, USABLE_PERCENT * percent - now.objectBytes);
+                : Math.max(LEAST_ROOM_PERCENT * percent, USABLE_PERCENT * percent - now.neededBytes());
     }
 
     /** The estimated size of all objects that were ever created. Deletions do not lower it. */
@@ -217,14 +225,10 @@ public final class HeapGuard implements CommandGate {
             its.add(ObjectKind.CONNECTION, 1);
             return its;
         });
-        ConnectionObjects connection =
-                new ConnectionObjects(this, all, user.tags().contains(User.ADMINISTRATOR));
-        Usage here = usage;
-        if (connection.isAdministrator()
-                && isFull(here.level)
-                && all.bytesSinceMark() + SPARE_BYTES > here.heapBytes / USER_DIVISOR) {
-            spare.add(connection, List.of(user.name(), origin), () -> close.accept(DISPLACED));
-        }
+        SpareConnections.Login administrator = user.tags().contains(User.ADMINISTRATOR)
+                ? new SpareConnections.Login(List.of(user.name(), origin), close)
+                : null;
+        ConnectionObjects connection = new ConnectionObjects(this, all, administrator);
         try {
             connection.requireRoom(ObjectKind.CONNECTION, ReplyCode.NOT_ALLOWED);
         } catch (HeapFullException e) {
@@ -244,18 +248,20 @@ public final class HeapGuard implements CommandGate {
     }
 
     void requireRoom(ObjectKind kind, ReplyCode refusal, ConnectionObjects connection) {
-        Usage here = usage;
-        // A consumer also takes memory on the node of its queue, whereas a connection or channel takes none elsewhere.
-        boolean isLocal = kind == ObjectKind.CONNECTION || kind == ObjectKind.CHANNEL;
-        Fullest limiting = isLocal ? new Fullest(self, here.level) : fullest;
-        if (!isFull(limiting.level) || here.heapBytes == 0) {
-            return;
+        if (level() == HeapLevel.EXHAUSTED && !spare.admit(connection)) {
+            throw refusal(refusal, kind, self);
         }
-        boolean fits = (limiting.level == HeapLevel.FULL || connection.isAdministrator())
-                && connection.user().bytesSinceMark() <= here.heapBytes / USER_DIVISOR
-                && connection.typicalBytes() <= here.heapBytes / CONNECTION_DIVISOR;
-        if (!fits && !(connection.typicalBytes() < SPARE_BYTES && spare.contains(connection))) {
-            throw refusal(refusal, kind, limiting.node);
+    }
+
+    /**
+     * Checks the heap of a queue's node, if that is another one, because a consumer takes memory there too.
+     *
+     * @throws HeapFullException if that heap is exhausted
+     */
+    public void requireRoomAtLeader(QueueRecord queue) {
+        NodeId leader = queue.leaderNode().node();
+        if (others.get(leader) == HeapLevel.EXHAUSTED) {
+            throw refusal(ReplyCode.PRECONDITION_FAILED, ObjectKind.CONSUMER, leader);
         }
     }
 
@@ -263,7 +269,7 @@ public final class HeapGuard implements CommandGate {
 
     @Override
     public int countUnrestricted(List<Command> commands) {
-        if (!isFull(fullest.level)) {
+        if (nodeAt(HeapLevel.FULL) == null) {
             return commands.size();
         }
         return (int) commands.stream()
@@ -284,24 +290,35 @@ public final class HeapGuard implements CommandGate {
         if (wanted.isEmpty()) {
             return;
         }
-        Fullest limiting = fullest;
-        if (areAtomic && isFull(limiting.level)) {
-            boolean fits = limiting.level == HeapLevel.FULL
-                    && wanted.stream().allMatch(Creation::mayUseReserve)
-                    && creations.tryReserve(wanted, user, here.heapBytes / USER_DIVISOR);
-            if (!fits) {
-                throw refusal(ReplyCode.PRECONDITION_FAILED, wanted.get(0).kind(), limiting.node);
+        NodeId full = nodeAt(HeapLevel.FULL);
+        if (areAtomic && full != null) {
+            NodeId exhausted = nodeAt(HeapLevel.EXHAUSTED);
+            if (exhausted != null
+                    || !wanted.stream().allMatch(Creation::isUrgent)
+                    || !creations.tryAddUrgent(wanted, user, connectionsOf(user))) {
+                throw refusal(
+                        ReplyCode.PRECONDITION_FAILED, wanted.get(0).kind(), exhausted == null ? full : exhausted);
             }
-        } else if (areAtomic && wanted.size() > Creations.IN_RESERVE_PER_CONNECTION) {
+        } else if (areAtomic && wanted.size() > Creations.URGENT_PER_CONNECTION) {
             requireRoomForImport(wanted, here);
         }
         wanted.forEach(creation -> creations.note(creation, user));
     }
 
+    private long connectionsOf(String name) {
+        return users.values().stream()
+                .filter(user -> user.name().equals(name))
+                .mapToLong(user -> user.count(ObjectKind.CONNECTION))
+                .sum();
+    }
+
     /** An import cannot be measured before it is applied, so this is the one decision that rests on typical sizes. */
     private void requireRoomForImport(List<Creation> wanted, Usage here) {
-        long addedBytes = Creations.typicalBytes(wanted);
-        long neededBytes = here.objectBytes + addedBytes;
+        long addedBytes = wanted.stream()
+                .map(Creation::kind)
+                .mapToLong(kind -> kind == ObjectKind.QUEUE ? Census.queueBytes(catalog) : kind.typicalBytes())
+                .sum();
+        long neededBytes = here.neededBytes() + addedBytes;
         if (neededBytes > HeapLevel.FULL.bytes(here.heapBytes)) {
             throw new HeapFullException(
                     ReplyCode.PRECONDITION_FAILED,
@@ -311,7 +328,7 @@ public final class HeapGuard implements CommandGate {
                                     + " objects. Nothing was changed. Delete unused objects, or restart the node with %s",
                             wanted.size(),
                             addedBytes >> 20,
-                            Math.max(0, HeapLevel.FULL.bytes(here.heapBytes) - here.objectBytes) >> 20,
+                            Math.max(0, HeapLevel.FULL.bytes(here.heapBytes) - here.neededBytes()) >> 20,
                             heapOptionFor(neededBytes)));
         }
     }
@@ -341,7 +358,7 @@ public final class HeapGuard implements CommandGate {
                                     + " or restart the node with %s",
                             copyBytes >> 20,
                             roomBytes >> 20,
-                            heapOptionFor(usage.objectBytes + copyBytes)));
+                            heapOptionFor(usage.neededBytes() + copyBytes)));
         }
     }
 

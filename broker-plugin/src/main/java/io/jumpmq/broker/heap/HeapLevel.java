@@ -5,10 +5,10 @@ public enum HeapLevel {
     NORMAL(0),
     /** The node warns. */
     HIGH(65),
-    /** The node refuses new objects, except for the few that a worker or an operator needs. */
-    FULL(84),
-    /** The node refuses those too. */
-    EXHAUSTED(89);
+    /** The node refuses lasting objects, such as queues and bindings. */
+    FULL(82),
+    /** The node also refuses connections, channels and consumers. */
+    EXHAUSTED(91);
 
     private final int percent;
 
@@ -21,14 +21,9 @@ public enum HeapLevel {
         return heapBytes / 100 * percent;
     }
 
-    static HeapLevel of(long objectBytes, long heapBytes) {
-        HeapLevel reached = NORMAL;
-        for (HeapLevel level : values()) {
-            if (objectBytes >= level.bytes(heapBytes)) {
-                reached = level;
-            }
-        }
-        return reached;
+    /** How much of the reserve for a failover counts towards this level. A reserve never keeps a worker out. */
+    long countedOf(long failoverBytes) {
+        return this == EXHAUSTED ? 0 : failoverBytes;
     }
 
     public boolean isAtLeast(HeapLevel other) {

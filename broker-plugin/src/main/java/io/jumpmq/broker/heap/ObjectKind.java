@@ -39,14 +39,4 @@ public enum ObjectKind {
     long typicalBytes() {
         return typicalBytes;
     }
-
-    /** What an object of this kind grows by when the node first samples its statistics. */
-    long statisticsBytes() {
-        return switch (this) {
-            case QUEUE -> 700;
-            case CHANNEL -> 200;
-            case EXCHANGE, CONNECTION -> 120;
-            default -> 0;
-        };
-    }
 }

@@ -15,9 +15,12 @@ public final class LoadCodec {
     private static final int MEMORY = 1;
     private static final int DISK = 2;
 
-    /** The other bits hold the heap's level, as its index here. Up to 1.0.0, nodes leave them 0 and ignore them. */
+    /**
+     * The other bits hold the heap's level, as its index here. A node of 1.1.0 sends 3 also if only its reserve for a failover
+     * exhausts the heap, which must not keep consumers out.
+     */
     private static final List<HeapLevel> LEVELS =
-            List.of(HeapLevel.NORMAL, HeapLevel.HIGH, HeapLevel.FULL, HeapLevel.EXHAUSTED);
+            List.of(HeapLevel.NORMAL, HeapLevel.HIGH, HeapLevel.FULL, HeapLevel.FULL, HeapLevel.EXHAUSTED);
 
     private static final int LEVEL_SHIFT = 2;
 

@@ -21,13 +21,20 @@ class HeapEstimateTest {
     private long extra;
     private long garbage;
     private long burst;
+    private long reserve;
 
     private void look(long afterMillis) {
         nowMillis += afterMillis;
-        Sample now = new Sample(nowMillis, (objects + burst + garbage) * PERCENT, typical * PERCENT, extra * PERCENT);
+        Sample now = new Sample(
+                nowMillis,
+                (objects + burst + garbage) * PERCENT,
+                reserve * PERCENT,
+                typical * PERCENT,
+                extra * PERCENT);
         if (estimate.isDue(now)) {
             measurements++;
-            now = new Sample(nowMillis, (objects + burst) * PERCENT, typical * PERCENT, extra * PERCENT);
+            now = new Sample(
+                    nowMillis, (objects + burst) * PERCENT, reserve * PERCENT, typical * PERCENT, extra * PERCENT);
             estimate.measured(now);
         }
         level = estimate.usage(now).level();
@@ -55,9 +62,11 @@ class HeapEstimateTest {
         growTo(65);
         assertThat(level).isEqualTo(HeapLevel.HIGH);
 
-        Sample withGarbage = new Sample(nowMillis, 95 * PERCENT, (typical + 4) * PERCENT, 0);
-        assertThat(estimate.growthUntilFull(withGarbage) / (double) PERCENT).isBetween(14.5, 15.5);
-        assertThat(estimate.growthUntilFull(new Sample(nowMillis, 95 * PERCENT, (typical + 30) * PERCENT, 0)))
+        Sample withGarbage = new Sample(nowMillis, 95 * PERCENT, 0, (typical + 4) * PERCENT, 0);
+        assertThat(estimate.growthUntil(HeapLevel.FULL, withGarbage) / (double) PERCENT)
+                .isBetween(12.5, 13.5);
+        assertThat(estimate.growthUntil(
+                        HeapLevel.FULL, new Sample(nowMillis, 95 * PERCENT, 0, (typical + 30) * PERCENT, 0)))
                 .isEqualTo(2 * PERCENT);
     }
 
@@ -76,13 +85,41 @@ class HeapEstimateTest {
         assertThat(level).isEqualTo(HeapLevel.NORMAL);
         growTo(65);
         assertThat(level).isEqualTo(HeapLevel.HIGH);
-        growTo(83);
+        growTo(81);
         assertThat(level).isEqualTo(HeapLevel.HIGH);
-        growTo(84);
+        growTo(82);
         assertThat(level).isEqualTo(HeapLevel.FULL);
-        growTo(89);
+        growTo(91);
         assertThat(level).isEqualTo(HeapLevel.EXHAUSTED);
         assertThat(measurements).isEqualTo(3);
+    }
+
+    @Test
+    void theReserveForAFailoverFillsTheHeapButNeverExhaustsIt() {
+        growTo(15);
+        while (reserve < 100) {
+            reserve++;
+            look(10);
+            assertThat(level.isAtLeast(HeapLevel.FULL)).isEqualTo(objects + reserve >= 82);
+        }
+        growTo(90);
+        pass(HOUR);
+        assertThat(highest).isEqualTo(HeapLevel.FULL);
+
+        growTo(91);
+        assertThat(level).isEqualTo(HeapLevel.EXHAUSTED);
+    }
+
+    @Test
+    void theLevelFallsAtOnceWhenTheReserveIsNoLongerNeeded() {
+        reserve = 50;
+        growTo(35);
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+
+        reserve = 0;
+        look(10);
+
+        assertThat(level).isEqualTo(HeapLevel.NORMAL);
     }
 
     @Test
@@ -97,7 +134,7 @@ class HeapEstimateTest {
 
     @Test
     void aHeapThatStaysFullIsMeasuredLessAndLess() {
-        growTo(84);
+        growTo(82);
         pass(HOUR);
         measurements = 0;
         pass(HOUR);
@@ -164,8 +201,8 @@ class HeapEstimateTest {
 
     @Test
     void aHeapThatIsAboutToRunOutRefusesWithoutAConfirmation() {
-        estimate.measured(new Sample(0, 90 * PERCENT, 0, 0));
-        objects = 90;
+        estimate.measured(new Sample(0, 92 * PERCENT, 0, 0, 0));
+        objects = 92;
         look(10);
 
         assertThat(level).isEqualTo(HeapLevel.FULL);
@@ -173,7 +210,7 @@ class HeapEstimateTest {
 
     @Test
     void theMeasurementAtTheStartCountsAtOnce() {
-        estimate.measuredAtStart(new Sample(0, 85 * PERCENT, 0, 0));
+        estimate.measuredAtStart(new Sample(0, 85 * PERCENT, 0, 0, 0));
         objects = 85;
         look(10);
 
@@ -181,21 +218,8 @@ class HeapEstimateTest {
     }
 
     @Test
-    void aNodeThatStartsBeyondItsReserveStillHasRoomForWorkers() {
-        estimate.measuredAtStart(new Sample(0, 90 * PERCENT, 0, 0));
-        objects = 90;
-        growTo(92);
-        pass(60);
-        assertThat(highest).isEqualTo(HeapLevel.FULL);
-
-        growTo(93);
-        pass(60);
-        assertThat(level).isEqualTo(HeapLevel.EXHAUSTED);
-    }
-
-    @Test
-    void aNodeThatStartsWithAlmostNoHeapHasNoReserve() {
-        estimate.measuredAtStart(new Sample(0, 96 * PERCENT, 0, 0));
+    void aNodeThatStartsWithAlmostNoHeapIsExhaustedAtOnce() {
+        estimate.measuredAtStart(new Sample(0, 96 * PERCENT, 0, 0, 0));
         objects = 96;
         look(10);
 
@@ -204,12 +228,12 @@ class HeapEstimateTest {
 
     @Test
     void deletionsLowerTheLevelAtOnceAndALeakRaisesItAgain() {
-        growTo(84);
-        growTo(83);
-        assertThat(level).isEqualTo(HeapLevel.FULL);
+        growTo(82);
         growTo(81);
+        assertThat(level).isEqualTo(HeapLevel.FULL);
+        growTo(79);
         assertThat(level).isEqualTo(HeapLevel.HIGH);
-        growTo(84);
+        growTo(82);
         assertThat(level).isEqualTo(HeapLevel.FULL);
         growTo(20);
         assertThat(level).isEqualTo(HeapLevel.NORMAL);

@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -23,5 +24,12 @@ class LoadCodecTest {
 
         assertThat(bytes.getByte(0) & 3).as("what 1.0.0 reads").isEqualTo(2);
         assertThat(LoadCodec.read(bytes)).isEqualTo(load);
+    }
+
+    @Test
+    void theHighestLevelOfAnOlderNodeCountsAsFull() {
+        ByteBuf bytes = Unpooled.buffer().writeByte(3 << 2).writeZero(3 * Integer.BYTES);
+
+        assertThat(LoadCodec.read(bytes).heap()).isEqualTo(HeapLevel.FULL);
     }
 }

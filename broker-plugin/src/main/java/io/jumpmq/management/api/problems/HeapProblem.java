@@ -51,26 +51,21 @@ public final class HeapProblem {
         return usage.level() == HeapLevel.EXHAUSTED;
     }
 
-    /** A node that has started with an overfilled heap may still accept a policy, but takes minutes to apply it. */
-    private boolean lacksRoomToDelete() {
-        return isExhausted() || usage.objectBytes() >= HeapLevel.EXHAUSTED.bytes(usage.heapBytes());
-    }
-
     public String cause() {
-        long usedMib = usage.objectBytes() >> 20;
-        long heapMib = usage.heapBytes() >> 20;
+        String taken = String.format(
+                Locale.ROOT, "%,d MiB of the heap's %,d MiB", usage.neededBytes() >> 20, usage.heapBytes() >> 20);
         String state = isFull()
-                ? String.format(
-                        Locale.ROOT,
-                        "New objects are refused, because the existing ones take %,d MiB of the heap's %,d MiB.",
-                        usedMib,
-                        heapMib)
+                ? "New objects are refused, because the existing ones take " + taken + "."
                 : String.format(
                         Locale.ROOT,
-                        "Objects take %,d MiB of the heap's %,d MiB, and new ones will be refused at %,d MiB.",
-                        usedMib,
-                        heapMib,
+                        "Objects take %s, and new ones will be refused at %,d MiB.",
+                        taken,
                         HeapLevel.FULL.bytes(usage.heapBytes()) >> 20);
+        long reservedMib = usage.failoverBytes() >> 20;
+        if (reservedMib > 0) {
+            state += String.format(
+                    Locale.ROOT, " Their size includes %,d MiB that are reserved for a failover.", reservedMib);
+        }
         if (isExhausted()) {
             state += " Only administrators can connect.";
         }
@@ -109,9 +104,7 @@ public final class HeapProblem {
                         case CONNECTION, CHANNEL, CONSUMER, LINK -> ".";
                         case QUEUE ->
                             ", and delete the unused ones. A policy with 'expires' deletes many at once"
-                                    + (lacksRoomToDelete()
-                                            ? ", but add one only after a restart with a larger heap."
-                                            : ".");
+                                    + (isExhausted() ? ", but add one only after a restart with a larger heap." : ".");
                         case BINDING -> ", and unbind the unused ones, or delete their queue.";
                         default -> ", and delete the unused ones.";
                     };
@@ -120,7 +113,7 @@ public final class HeapProblem {
             first += " If it is the second group that grows, look for the leak there instead.";
         }
         return first + " If all are needed, restart the node with a larger heap: JUMPMQ_JAVA_OPTS="
-                + HeapGuard.heapOptionFor(usage.objectBytes()) + ".";
+                + HeapGuard.heapOptionFor(usage.neededBytes()) + ".";
     }
 
     private String command() {
