@@ -27,6 +27,9 @@ final class ResumptionRoll {
 
     private static final long MAX_CHECK_MILLIS = 320;
 
+    /** A node that does not answer is probably overloaded, so requests follow after a quarter of the time waited, up to this. */
+    private static final long MAX_REQUEST_MILLIS = 8_000;
+
     /** An origin that has resumed, and the loops of its node that must resume with it. */
     private record Entry(Origin origin, BitSet loops) {}
 
@@ -71,10 +74,10 @@ final class ResumptionRoll {
      */
     void whenComplete(Runnable action) {
         waiting.add(action);
-        check(action, FIRST_CHECK_MILLIS, loop.nowMillis() + Claimants.REQUEST_MILLIS);
+        check(action, loop.nowMillis(), FIRST_CHECK_MILLIS, loop.nowMillis() + Claimants.REQUEST_MILLIS);
     }
 
-    private void check(Runnable action, long intervalMillis, long requestAtMillis) {
+    private void check(Runnable action, long sinceMillis, long intervalMillis, long requestAtMillis) {
         if (!waiting.contains(action)) {
             return;
         }
@@ -88,10 +91,14 @@ final class ResumptionRoll {
             finish(action);
             return;
         }
-        long nextRequestMillis = isRequestDue ? now + Claimants.REQUEST_MILLIS : requestAtMillis;
-        loop.schedule(
-                () -> check(action, Math.min(2 * intervalMillis, MAX_CHECK_MILLIS), nextRequestMillis),
-                Math.min(intervalMillis, nextRequestMillis - now));
+        long restMillis = Math.max(Claimants.REQUEST_MILLIS, Math.min((now - sinceMillis) / 4, MAX_REQUEST_MILLIS));
+        long nextRequestMillis = isRequestDue ? now + restMillis : requestAtMillis;
+        Runnable next =
+                () -> check(action, sinceMillis, Math.min(2 * intervalMillis, MAX_CHECK_MILLIS), nextRequestMillis);
+        // The check waits behind the loop's other messages. Otherwise the timers of thousands of queues could add
+        // requests
+        // faster than the loop sends them.
+        loop.schedule(() -> loop.submit(Runnable::run, next), Math.min(intervalMillis, nextRequestMillis - now));
     }
 
     private Set<NodeId> missing() {

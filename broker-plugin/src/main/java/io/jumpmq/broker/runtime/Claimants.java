@@ -12,7 +12,7 @@ import java.util.Set;
  * thread may call it.
  */
 public final class Claimants {
-    /** How long a leader waits for a resumption before it requests one, and between its requests. */
+    /** How long a leader waits for a resumption before it requests one, and at least between its requests. */
     public static final long REQUEST_MILLIS = 1_000;
 
     private Claimants() {}

@@ -89,7 +89,7 @@ public final class FailoverQueue implements QueuePort {
                         if (queue != null) {
                             queue.follow(route);
                         } else if (isAwaited) {
-                            new EmptyResumption(this, origin, LeaderBackoff.LEADER_WAIT_MILLIS).send();
+                            EmptyResumption.start(this, origin, LeaderBackoff.LEADER_WAIT_MILLIS);
                         }
                     },
                     origin.loop);
@@ -122,7 +122,7 @@ public final class FailoverQueue implements QueuePort {
         if (queue != null) {
             queue.verifyLeader();
         } else {
-            new EmptyResumption(this, origins.loops().get(loop.index()), 0).send();
+            EmptyResumption.start(this, origins.loops().get(loop.index()), 0);
         }
     }
 

@@ -8,7 +8,9 @@ import io.jumpmq.broker.queue.port.Origin;
 import io.jumpmq.broker.runtime.TransferLimits;
 import io.jumpmq.metrics.DropCounters;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ public final class Origins {
         final Origin origin;
         final Pauses pauses;
         final UsedQueues queues;
+        final Map<FailoverQueue, EmptyResumption> emptyResumptions = new HashMap<>();
         private long keptBytes;
         private long reportedBytes;
         private @Nullable Message lastKept;

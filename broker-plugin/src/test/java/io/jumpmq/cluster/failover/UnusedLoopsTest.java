@@ -12,6 +12,7 @@ import io.jumpmq.broker.runtime.Claimants;
 import io.jumpmq.cluster.ThreeBrokers;
 import java.io.IOException;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,39 @@ class UnusedLoopsTest extends FailoverScenario {
 
         assertThat(holder.bodies()).containsOnlyOnce("0");
         assertThat(other.bodies()).doesNotContain("0");
+    }
+
+    @Test
+    void aLeaderAsksLessOftenTheLongerItWaits() {
+        cluster.declareQuorum(Q, Map.of());
+        fill(1);
+        new RecordingClient(cluster, STABLE, HOLDING_LOOP).consume(Q, 0, false).awaitDeliveries(1);
+        cluster.node(STABLE).pause(cluster.node(STABLE).loops().get(HOLDING_LOOP), true);
+        cluster.crash(LEADER);
+        cluster.awaitFailover(Q);
+        Loop other = cluster.node(STABLE).loops().get(HOLDING_LOOP + 1);
+        long before = other.received();
+
+        cluster.run(60_000);
+
+        assertThat(other.received() - before).isBetween(10L, 30L);
+    }
+
+    @Test
+    void aLoopDoesNotRepeatAResumptionThatTheLeaderHasNotAnswered() {
+        cluster.declareQuorum(Q, Map.of());
+        cluster.run(2_000);
+        FailoverQueue queue = (FailoverQueue) cluster.queue(LEADER, Q).port();
+        Loop loop = cluster.node(LEADER).loops().get(HOLDING_LOOP);
+        LongSupplier received = () ->
+                cluster.node(LEADER).loops().stream().mapToLong(Loop::received).sum();
+        long before = received.getAsLong();
+
+        loop.submit(own -> IntStream.range(0, 1_000).forEach(i -> queue.resumptionRequested(own)), loop);
+        cluster.run(10);
+
+        assertThat(received.getAsLong() - before).isLessThan(100);
+        assertThat(queue.origins().loops().get(HOLDING_LOOP).emptyResumptions).isEmpty();
     }
 
     @ParameterizedTest
