@@ -47,7 +47,8 @@ final class DrillJobs implements AutoCloseable {
 
     /** Sends a worker's request about a job to the exchange {@code amq.delivery}. */
     static void request(Channel channel, Delivery job, String verb, long millis) throws IOException {
-        Map<String, Object> headers = Map.of("tag", job.getEnvelope().getDeliveryTag(), "ms", millis);
+        Map<String, Object> headers =
+                Map.of("receipt", job.getProperties().getHeaders().get("x-receipt"), "ms", millis);
         channel.basicPublish(
                 "amq.delivery",
                 verb,

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Drills with the launcher of release 0.3.0, which {@code .ci/run upgrade} builds and names in {@code upgrade.older}. */
+/** Drills with the launcher of release 1.0.0, which {@code .ci/run upgrade} builds and names in {@code upgrade.older}. */
 @EnabledIfSystemProperty(named = "upgrade.older", matches = ".+")
 class OtherReleaseDrillsIT extends DrillScenario {
     private final Path older = Path.of(System.getProperty("upgrade.older")).toAbsolutePath();

@@ -68,9 +68,9 @@ class RunningThroughRoutersTest extends RouterScenario {
         }
         publisher.waitForConfirmsOrDie(Timeouts.MILLIS);
         Channel getter = channel(nodes.get(1));
-        assertThat(getter.basicGet("jobs", false)).isNotNull();
+        Object receipt = getter.basicGet("jobs", false).getProps().getHeaders().get("x-receipt");
         AMQP.BasicProperties request = new AMQP.BasicProperties.Builder()
-                .headers(Map.of("tag", 1, "ms", 600_000))
+                .headers(Map.of("receipt", receipt, "ms", 600_000))
                 .build();
         getter.basicPublish("amq.delivery", "extend", request, new byte[0]);
         await().until(() -> listed(node).at("/0/age_milliseconds").asLong() > 1_000);

@@ -45,6 +45,7 @@ final class QueueClient implements SimulatedClient.Listener {
     private final ConfirmLedger.Account account;
     private final SimulatedClient peer;
     private final Map<Long, Delivery> held = new TreeMap<>();
+    private final Map<Long, String> receipts = new TreeMap<>();
     private boolean confirms;
     private boolean isPurging;
     private boolean isOpen = true;
@@ -171,7 +172,7 @@ final class QueueClient implements SimulatedClient.Listener {
 
     /** Postpones a delivery or backs off, and then acknowledges it, which the broker must ignore. */
     void handBack(Delivery delivery, String verb, long millis) {
-        FieldTable headers = FieldTable.of(Map.of("tag", delivery.tag, "ms", millis));
+        FieldTable headers = FieldTable.of(Map.of("receipt", receipts.get(delivery.tag), "ms", millis));
         peer.publish(CHANNEL, "amq.delivery", verb, TRANSIENT.with(headers), "");
         settle(delivery, new Method.BasicAck(delivery.tag, false));
     }
@@ -269,6 +270,9 @@ final class QueueClient implements SimulatedClient.Listener {
         }
         deliveries.add(delivery);
         held.put(tag, delivery);
+        if (headers != null && headers.has("x-receipt")) {
+            receipts.put(tag, headers.text("x-receipt"));
+        }
     }
 
     @Override

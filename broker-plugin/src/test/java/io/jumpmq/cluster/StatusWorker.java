@@ -47,6 +47,7 @@ final class StatusWorker implements SimulatedClient.Listener {
     private final Incident incident;
     private final SimulatedClient peer;
     private final NavigableMap<Long, Long> jobsByTag = new TreeMap<>();
+    private final Map<Long, Object> receiptsByTag = new TreeMap<>();
     private long beganMillis = -1;
     private boolean isOpen = true;
 
@@ -57,7 +58,7 @@ final class StatusWorker implements SimulatedClient.Listener {
         this.peer = new SimulatedClient(node.broker(), id, node.broker().loops().get(0), this);
         FieldTable arguments = incident == Incident.HANG_WITH_TIMEOUTS
                 ? FieldTable.of(Map.of("x-consumer-timeout", TIMEOUT_MILLIS))
-                : FieldTable.EMPTY;
+                : FieldTable.of(Map.of("x-receipts", incident == Incident.EXTENDED_JOBS));
         peer.send(CHANNEL, new Method.ChannelOpen());
         peer.send(CHANNEL, new Method.BasicQos(0, prefetch, false));
         peer.send(CHANNEL, new Method.BasicConsume(shard.name, "c", false, false, false, false, arguments));
@@ -90,7 +91,7 @@ final class StatusWorker implements SimulatedClient.Listener {
     private void begin(long tag, long nowMillis) {
         beganMillis = nowMillis;
         if (incident == Incident.EXTENDED_JOBS) {
-            FieldTable headers = FieldTable.of(Map.of("tag", tag, "ms", 2 * EXTENDED_MILLIS));
+            FieldTable headers = FieldTable.of(Map.of("receipt", receiptsByTag.get(tag), "ms", 2 * EXTENDED_MILLIS));
             peer.publish(CHANNEL, "amq.delivery", "extend", MessageProperties.NONE.with(headers), "");
         }
     }
@@ -113,6 +114,10 @@ final class StatusWorker implements SimulatedClient.Listener {
     public void received(int channel, Method method, SimulatedClient.@Nullable Content content) {
         if (method instanceof Method.BasicDeliver delivery) {
             jobsByTag.put(delivery.deliveryTag(), Long.parseLong(content.body()));
+            if (incident == Incident.EXTENDED_JOBS) {
+                receiptsByTag.put(
+                        delivery.deliveryTag(), content.properties().headers().get("x-receipt"));
+            }
         } else if (method instanceof Method.BasicCancel
                 || method instanceof Method.ChannelClose
                 || method instanceof Method.ConnectionClose) {

@@ -58,7 +58,7 @@ final class WorkClient implements SimulatedClient.Listener {
     /** What to do when a request is confirmed, by its sequence number. */
     private final NavigableMap<Long, Runnable> requests = new TreeMap<>();
 
-    /** The receipts of its deliveries, by tag. Only queues with delayed retry give them out. */
+    /** The receipts of its deliveries, by tag. */
     private final NavigableMap<Long, String> receipts = new TreeMap<>();
 
     /** The copy marks of its deliveries, by tag. Only queues that deduplicate give them out. */
@@ -133,7 +133,8 @@ final class WorkClient implements SimulatedClient.Listener {
         queue = from;
         prefetch = limit;
         send(new Method.BasicQos(0, prefetch, false));
-        send(new Method.BasicConsume(from, CONSUMER_TAG, false, false, false, false, FieldTable.EMPTY));
+        FieldTable arguments = FieldTable.of(Map.of("x-receipts", true));
+        send(new Method.BasicConsume(from, CONSUMER_TAG, false, false, false, false, arguments));
         return this;
     }
 
@@ -192,7 +193,7 @@ final class WorkClient implements SimulatedClient.Listener {
         send(new Method.BasicNack(held.pollFirstEntry().getKey(), false, true));
     }
 
-    /** Postpones its oldest delivery or backs off, and then requeues it. With a tag, it acknowledges it instead, as release 0.5.0 allowed. */
+    /** Postpones its oldest delivery or backs off, and then requeues it. A third of the clients acknowledge it instead, as a framework does. */
     void handBack(Verb verb, long millis, Runnable confirmed) {
         Job job = held.firstEntry().getValue();
         jobs.delaying(queue, job, verb == Verb.BACK_OFF, millis);
@@ -202,17 +203,17 @@ final class WorkClient implements SimulatedClient.Listener {
             }
             confirmed.run();
         });
-        if (usesReceipt()) {
+        if (id % 3 != 0) {
             nack();
         } else {
             ack();
         }
     }
 
-    /** Asks for more time for its oldest delivery. If that has a receipt, another connection sends the request. */
+    /** Asks for more time for its oldest delivery. The sender may be another connection. */
     void extend(long millis, WorkClient sender) {
         extended.add(held.firstKey());
-        if (usesReceipt()) {
+        if (extendsThroughSender()) {
             sender.send(Verb.EXTEND, receipts.get(held.firstKey()), millis);
         } else {
             request(Verb.EXTEND, millis, () -> {});
@@ -223,9 +224,9 @@ final class WorkClient implements SimulatedClient.Listener {
         return extended.contains(tag);
     }
 
-    /** Two thirds of the clients name a delivery by its receipt, if it has one. */
-    boolean usesReceipt() {
-        return id % 3 != 0 && receipts.containsKey(held.firstKey());
+    /** Two thirds of the clients let another connection send their extensions. */
+    boolean extendsThroughSender() {
+        return id % 3 != 0;
     }
 
     /** The receipts of its last deliveries, if the broker has closed its channel. */
@@ -280,10 +281,7 @@ final class WorkClient implements SimulatedClient.Listener {
 
     private void request(Verb verb, long millis, Runnable confirmed) {
         requests.put(++published, confirmed);
-        FieldTable headers = FieldTable.of(
-                usesReceipt()
-                        ? Map.of("receipt", receipts.get(held.firstKey()), "ms", millis)
-                        : Map.of("tag", held.firstKey(), "ms", millis));
+        FieldTable headers = FieldTable.of(Map.of("receipt", receipts.get(held.firstKey()), "ms", millis));
         peer.publish(CHANNEL, "amq.delivery", verb.text(), MessageProperties.NONE.with(headers), "", true);
     }
 
@@ -372,10 +370,8 @@ final class WorkClient implements SimulatedClient.Listener {
                     delivery.deliveryTag(),
                     jobs.delivered(queue, id, content, delivery.redelivered(), replaced.checkDelivery(node, queue)));
             FieldTable headers = content.properties().headers();
-            if (headers != null && headers.has(Receipt.HEADER)) {
-                receipts.put(delivery.deliveryTag(), headers.text(Receipt.HEADER));
-            }
-            if (headers != null && headers.has(CopyMark.HEADER)) {
+            receipts.put(delivery.deliveryTag(), headers.text(Receipt.HEADER));
+            if (headers.has(CopyMark.HEADER)) {
                 copyMarks.put(delivery.deliveryTag(), headers.text(CopyMark.HEADER));
             }
         } else if (method instanceof Method.BasicConsumeOk) {

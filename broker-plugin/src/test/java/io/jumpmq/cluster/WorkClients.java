@@ -22,7 +22,7 @@ final class WorkClients {
 
     static final String TENANT_CRASHES = "crashes by a fatal tenant";
 
-    static final String RECEIPTS = "extensions by receipt";
+    static final String RECEIPTS = "extensions through another connection";
     static final String DEAD_RECEIPTS = "requests with dead receipts";
     private static final int MAX_UNANSWERED = 8;
 
@@ -405,7 +405,7 @@ final class WorkClients {
         counts.add(millis > 30_000 ? "handlers over 30 s" : millis > 5_000 ? "handlers over 5 s" : "short handlers");
         if (isExtended) {
             counts.add("handlers that extend");
-            if (consumer.usesReceipt()) {
+            if (consumer.extendsThroughSender()) {
                 counts.add(RECEIPTS);
             }
             consumer.extend(2 * millis, senderFor(consumer).orElse(consumer));

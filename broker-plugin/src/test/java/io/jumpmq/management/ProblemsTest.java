@@ -363,8 +363,8 @@ class ProblemsTest extends KeyScenario {
                 "work",
                 false,
                 (tag, delivery) -> {
-                    Map<String, Object> request =
-                            Map.of("tag", delivery.getEnvelope().getDeliveryTag(), "ms", 600_000);
+                    Map<String, Object> request = Map.of(
+                            "receipt", delivery.getProperties().getHeaders().get("x-receipt"), "ms", 600_000);
                     worker.basicPublish(
                             "amq.delivery",
                             "extend",

@@ -19,32 +19,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Requests of a worker whose Java client has recovered its connection, and so shows other delivery tags than the broker's. */
 class RecoveredWorkerTest extends KeyScenario {
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final List<Delivery> deliveries = new CopyOnWriteArrayList<>();
 
-    @ParameterizedTest
-    @CsvSource({"'', true, product", "own-tag, true, product", "'', false, connection_name", "own-tag, false, product"})
-    void aPostponementThatWouldHitAnotherDeliveryLosesNoJob(
-            String consumerTag, boolean keepsProperties, String property) throws Exception {
+    @Test
+    void aPostponementByDeliveryTagClosesTheChannelSoThatTheAcknowledgementLosesNoJob() throws Exception {
         declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
-        if (!keepsProperties) {
-            factory.getClientProperties().clear();
-        }
-        factory.getClientProperties().put(property, "billing");
         factory.setNetworkRecoveryInterval(10);
         factory.setSocketConfigurator(sockets::add);
         Connection recovering = factory.newConnection();
         try {
             Channel worker = recovering.createChannel();
             worker.basicQos(10);
-            worker.basicConsume("work", false, consumerTag, (tag, delivery) -> deliveries.add(delivery), tag -> {});
+            worker.basicConsume("work", false, (tag, delivery) -> deliveries.add(delivery), tag -> {});
             publish("", "work", Map.of("customer", "a"), "done");
             worker.basicAck(awaitTag("done"), false);
             await().until(() ->
@@ -64,30 +56,9 @@ class RecoveredWorkerTest extends KeyScenario {
                 left.addAll(drain("work"));
                 assertThat(left).containsExactlyInAnyOrder("postponed", "next");
             });
-            assertThat(worker.getCloseReason()).hasMessageContaining("x-receipt");
+            assertThat(worker.getCloseReason()).hasMessageContaining("the header 'receipt' is missing");
         } finally {
             recovering.abort();
-        }
-    }
-
-    @Test
-    void aWorkerWithItsOwnConsumerTagMayPostponeItsOldestDelivery() throws Exception {
-        declare("work", Map.of("x-queue-type", "elastic", "x-hash-header", "customer"));
-        ConnectionFactory factory = new ConnectionFactory();
-        factory.setUri(broker.uri());
-        try (Connection own = factory.newConnection()) {
-            Channel worker = own.createChannel();
-            worker.basicQos(10);
-            worker.basicConsume("work", false, "own-tag", (tag, delivery) -> deliveries.add(delivery), tag -> {});
-            publish("", "work", Map.of("customer", "a"), "postponed");
-            long tag = awaitTag("postponed");
-            publish("", "work", Map.of("customer", "b"), "next");
-            awaitTag("next");
-            deliveries.clear();
-
-            postponeAndAcknowledge(worker, tag);
-            assertThat(worker.getCloseReason()).isNull();
-            assertThat(awaitTag("postponed")).isEqualTo(3);
         }
     }
 

@@ -75,8 +75,8 @@ class RingDelaysTest {
     /** Publishes a message with the key "k", and makes a worker's request about it. */
     private void request(String verb, String tenant, int millis) throws Exception {
         publish("x", "k", Map.of("account", tenant));
-        long tag = channel.basicGet("old", false).getEnvelope().getDeliveryTag();
-        publish("amq.delivery", verb, Map.of("tag", tag, "ms", millis));
+        Object receipt = channel.basicGet("old", false).getProps().getHeaders().get("x-receipt");
+        publish("amq.delivery", verb, Map.of("receipt", receipt, "ms", millis));
     }
 
     private CommandLineRun run(String arguments) {

@@ -13,6 +13,7 @@ import jakarta.jms.JMSContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.apache.qpid.jms.JmsConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -78,10 +79,15 @@ class RunningDeliveriesTest extends KeyScenario {
     void aRowHasKeyTenantAgeExtensionAndConnection() throws Exception {
         declareWith(TENANTS, "b", "a");
         Channel worker = worker("billing-1");
-        worker.basicConsume("work", (tag, delivery) -> {}, tag -> {});
-        await().until(() -> rows(api, "").size() == 2);
+        List<Object> receipts = new CopyOnWriteArrayList<>();
+        worker.basicConsume(
+                "work",
+                (tag, delivery) ->
+                        receipts.add(delivery.getProperties().getHeaders().get("x-receipt")),
+                tag -> {});
+        await().until(() -> receipts.size() == 2 && rows(api, "").size() == 2);
         AMQP.BasicProperties request = new AMQP.BasicProperties.Builder()
-                .headers(Map.of("tag", 2, "ms", 60_000))
+                .headers(Map.of("receipt", receipts.get(1), "ms", 60_000))
                 .build();
         worker.basicPublish("amq.delivery", "extend", request, new byte[0]);
         await().until(() -> column("extended", "").equals(List.of("false", "true")));

@@ -109,9 +109,9 @@ class TenantOperationsTest extends KeyScenario {
         assertThat(drain("work")).containsExactly(tenant, tenant);
     }
 
-    private void backOff(long tag) throws Exception {
+    private void backOff(GetResponse delivery) throws Exception {
         AMQP.BasicProperties properties = new AMQP.BasicProperties.Builder()
-                .headers(Map.of("tag", tag, "ms", 3_600_000))
+                .headers(Map.of("receipt", delivery.getProps().getHeaders().get("x-receipt"), "ms", 3_600_000))
                 .build();
         channel.basicPublish("amq.delivery", "back-off", properties, null);
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
@@ -120,7 +120,7 @@ class TenantOperationsTest extends KeyScenario {
     @Test
     void aBackOffIsListedUntilAnOperatorResumesTheTenant() throws Exception {
         publish("a", 1);
-        backOff(channel.basicGet("work", false).getEnvelope().getDeliveryTag());
+        backOff(channel.basicGet("work", false));
         publish("b", 1);
         assertThat(drain("work")).containsExactly("b");
         assertThat(queues(0, "tenants work")).contains("back_off, resumes in");

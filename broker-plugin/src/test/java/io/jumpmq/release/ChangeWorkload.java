@@ -120,8 +120,8 @@ public final class ChangeWorkload {
 
     /** Takes a queue's first message, and makes a request for it. */
     private static void request(WorkloadChannel client, String queue, String verb) throws Exception {
-        long tag = client.next(queue).getEnvelope().getDeliveryTag();
-        client.publish("amq.delivery", verb, Map.of("tag", tag, "ms", TEN_YEARS), "");
+        Object receipt = client.next(queue).getProps().getHeaders().get("x-receipt");
+        client.publish("amq.delivery", verb, Map.of("receipt", receipt, "ms", TEN_YEARS), "");
     }
 
     private static void observeRequests(WorkloadChannel client, ObjectNode seen) throws Exception {

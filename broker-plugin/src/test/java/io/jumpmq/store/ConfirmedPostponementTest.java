@@ -24,11 +24,15 @@ class ConfirmedPostponementTest {
     private final List<Method> heard = new ArrayList<>();
     private SimulatedNode node;
     private SimulatedClient client;
+    private SimulatedClient.Content lastContent;
 
     private void start() throws IOException {
         node = SimulatedStore.node(catalogDisk, messageDisk, new SplittableRandom(1), NOW, MEMORY_BYTES);
         node.settle();
-        client = new SimulatedClient(node, 1, node.loops().get(0), (channel, method, content) -> heard.add(method));
+        client = new SimulatedClient(node, 1, node.loops().get(0), (channel, method, content) -> {
+            heard.add(method);
+            lastContent = content;
+        });
         client.send(1, new Method.ChannelOpen());
         client.send(1, new Method.ConfirmSelect(false));
         FieldTable arguments = FieldTable.of(Map.of("x-queue-type", "elastic"));
@@ -55,7 +59,9 @@ class ConfirmedPostponementTest {
 
         SimulatedStore store = (SimulatedStore) node.storage();
         store.holdReads(true);
-        MessageProperties request = MessageProperties.NONE.with(FieldTable.of(Map.of("tag", 1, "ms", 3_600_000)));
+        Object receipt = lastContent.properties().headers().get("x-receipt");
+        MessageProperties request =
+                MessageProperties.NONE.with(FieldTable.of(Map.of("receipt", receipt, "ms", 3_600_000)));
         client.publish(1, "amq.delivery", "postpone", request, "");
         assertThat(hear()).as("while the body is being read").isEmpty();
         store.holdReads(false);

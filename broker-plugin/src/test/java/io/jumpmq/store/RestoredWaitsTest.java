@@ -28,6 +28,7 @@ class RestoredWaitsTest {
     private final SimulatedDisk catalogDisk = new SimulatedDisk();
     private final SimulatedDisk messageDisk = new SimulatedDisk();
     private final List<Method> heard = new ArrayList<>();
+    private final List<Object> receipts = new ArrayList<>();
     private SimulatedNode node;
     private long connections;
 
@@ -37,8 +38,13 @@ class RestoredWaitsTest {
     }
 
     private SimulatedClient connect() {
-        SimulatedClient client = new SimulatedClient(
-                node, ++connections, node.loops().get(0), (channel, method, content) -> heard.add(method));
+        SimulatedClient client =
+                new SimulatedClient(node, ++connections, node.loops().get(0), (channel, method, content) -> {
+                    heard.add(method);
+                    if (method instanceof Method.BasicDeliver) {
+                        receipts.add(content.properties().headers().get("x-receipt"));
+                    }
+                });
         client.send(1, new Method.ChannelOpen());
         return client;
     }
@@ -72,13 +78,11 @@ class RestoredWaitsTest {
             publish(worker, "later-" + i, SimulatedClient.PERSISTENT);
         }
         for (int round = 0; round < 100 && postponedKeys() < KEYS; round++) {
-            heard.clear();
+            receipts.clear();
             worker.listen();
-            for (Method method : List.copyOf(heard)) {
-                if (method instanceof Method.BasicDeliver delivery) {
-                    FieldTable request = FieldTable.of(Map.of("tag", delivery.deliveryTag(), "ms", 3_600_000));
-                    worker.publish(1, "amq.delivery", "postpone", MessageProperties.NONE.with(request), "");
-                }
+            for (Object receipt : receipts) {
+                FieldTable request = FieldTable.of(Map.of("receipt", receipt, "ms", 3_600_000));
+                worker.publish(1, "amq.delivery", "postpone", MessageProperties.NONE.with(request), "");
             }
             node.advance(100);
         }

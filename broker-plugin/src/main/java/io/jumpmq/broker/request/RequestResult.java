@@ -45,14 +45,10 @@ public enum RequestResult {
             Answer.ERROR,
             "the header 'ms' must be a number of milliseconds, 0 or more, and above 0 for extend",
             "Correct that header"),
-    NO_RECEIPT(Answer.ERROR, "the header 'receipt' is missing", RequestResult.USE_RECEIPT),
-    INVALID_TAG(Answer.ERROR, "the header 'tag' must be a delivery tag", RequestResult.USE_RECEIPT),
-    UNKNOWN_TAG(Answer.ERROR, "unknown delivery tag", RequestResult.USE_RECEIPT),
-    SHIFTED_TAG(
-            Answer.ERROR, "this client may have changed its delivery tags in a recovery", RequestResult.USE_RECEIPT);
-
-    private static final String USE_RECEIPT =
-            "Copy the delivery's header x-receipt into the header 'receipt', which works on any channel";
+    NO_RECEIPT(
+            Answer.ERROR,
+            "the header 'receipt' is missing",
+            "Copy the delivery's header x-receipt into the header 'receipt'. If it has none, consume with the argument x-receipts=true");
 
     private enum Answer {
         /** The request has taken effect, or has nothing to act on, like a message that is unroutable. */

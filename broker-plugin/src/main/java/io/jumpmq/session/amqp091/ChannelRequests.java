@@ -14,7 +14,6 @@ import io.jumpmq.session.DeliveryRequests;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
-import java.math.BigDecimal;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChannelRequests {
     private static final byte[] EXCHANGE = VirtualHost.DELIVERY_EXCHANGE.getBytes(UTF_8);
-    private static final String TAG = "tag";
 
     /** Stands for the tag of a delivery that this channel has not made. */
     private static final long ELSEWHERE = 0;
@@ -75,49 +73,29 @@ final class ChannelRequests {
     private Request read(Message message, boolean isMandatory) {
         Verb verb = DeliveryRequests.verb(message.routingKeyText());
         if (verb == null) {
-            throw invalid(null, RequestResult.UNKNOWN_VERB, "");
+            throw invalid(null, RequestResult.UNKNOWN_VERB);
         }
         FieldTable headers = message.header().headers();
-        Receipt receipt = Receipt.parse(headers.get(DeliveryRequests.RECEIPT));
-        boolean isByTag = receipt == null && headers.has(TAG);
-        if (!isByTag && !headers.has(DeliveryRequests.RECEIPT)) {
-            throw invalid(verb, RequestResult.NO_RECEIPT, "");
+        if (!headers.has(DeliveryRequests.RECEIPT)) {
+            throw invalid(verb, RequestResult.NO_RECEIPT);
         }
-        long tag = isByTag ? readTag(verb, headers) : tagOf(receipt);
         DeliveryRequest asked = DeliveryRequests.read(verb, message.header());
         if (asked == null) {
-            throw invalid(verb, RequestResult.INVALID_TIME, "");
+            throw invalid(verb, RequestResult.INVALID_TIME);
         }
-        Unacked held = settling.find(tag);
-        if (isByTag && held != null) {
-            DeliveryRequests.requireSupported(asked, held.queue(), connection);
-        }
-        return new Request(tag, receipt, asked, message, isMandatory);
+        Receipt receipt = Receipt.parse(headers.get(DeliveryRequests.RECEIPT));
+        return new Request(tagOf(receipt), receipt, asked, message, isMandatory);
     }
 
     private long tagOf(@Nullable Receipt receipt) {
         return receipt != null && settling.receipts().hasIssued(receipt) ? receipt.tag() : ELSEWHERE;
     }
 
-    private long readTag(Verb verb, FieldTable headers) {
-        BigDecimal tag = DeliveryRequests.number(headers.get(TAG));
-        if (tag == null || tag.signum() == 0 || tag.stripTrailingZeros().scale() > 0) {
-            throw invalid(verb, RequestResult.INVALID_TAG, "");
-        } else if (tag.compareTo(BigDecimal.valueOf(settling.nextTag())) >= 0) {
-            throw invalid(verb, RequestResult.UNKNOWN_TAG, " " + tag.toPlainString());
-        } else if (channel.consuming().mayHaveShiftedTags() && settling.holdsBelow(tag.longValue())) {
-            // The worker may mean an older delivery. Its acknowledgement would then remove a job that is not done.
-            throw invalid(verb, RequestResult.SHIFTED_TAG, "");
-        }
-        return tag.longValue();
-    }
-
-    private AmqpException invalid(@Nullable Verb verb, RequestResult error, String detail) {
+    private AmqpException invalid(@Nullable Verb verb, RequestResult error) {
         DeliveryRequests.note(connection, verb, error);
         return new AmqpException(
                 ReplyCode.PRECONDITION_FAILED,
-                "invalid request to " + VirtualHost.DELIVERY_EXCHANGE + ": " + error.cause() + detail + ". "
-                        + error.remedy());
+                "invalid request to " + VirtualHost.DELIVERY_EXCHANGE + ": " + error.cause() + ". " + error.remedy());
     }
 
     /**

@@ -12,7 +12,6 @@ import io.jumpmq.session.Login;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
-import java.util.List;
 
 /**
  * The states of the opening handshake: login, tuning and the choice of a virtual host. Each state carries the results
@@ -47,16 +46,6 @@ sealed interface Handshake extends ConnectionState {
          */
         boolean expectsImmediateQos() {
             return "py-amqp".equals(String.valueOf(properties().get("product")));
-        }
-
-        /**
-         * Whether it may be RabbitMQ's Java or .NET client. After an automatic recovery, these show the application other delivery
-         * tags than the broker's. If a program replaces their properties, they state no capabilities.
-         */
-        boolean mayShiftTags() {
-            FieldTable stated = properties();
-            return stated.get("capabilities") == null
-                    || List.of("Java", ".NET").contains(String.valueOf(stated.get("platform")));
         }
 
         boolean wants(String capability) {

@@ -238,7 +238,13 @@ class ClockStepTest extends FailoverScenario {
                 () -> {
                     publishing.run();
                     worker.consume(Q, 1, false).awaitDeliveries(1);
-                    FieldTable request = FieldTable.of(Map.of("tag", 1L, "ms", MILLIS));
+                    Object receipt = worker.deliveries
+                            .get(0)
+                            .content()
+                            .properties()
+                            .headers()
+                            .get("x-receipt");
+                    FieldTable request = FieldTable.of(Map.of("receipt", receipt, "ms", MILLIS));
                     worker.peer.publish(1, "amq.delivery", verb, MessageProperties.ofHeaders(request), "");
                 });
 

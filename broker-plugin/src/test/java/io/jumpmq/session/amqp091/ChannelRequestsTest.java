@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp091;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
@@ -17,6 +18,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -30,6 +32,7 @@ class ChannelRequestsTest {
     private static final Map<String, Object> ELASTIC = Map.of("x-queue-type", "elastic", "x-consumer-timeout", 10_000);
 
     private final SteppedBroker broker = new SteppedBroker();
+    private final Map<Long, Object> receiptsByTag = new HashMap<>();
     private SteppedClient client = connect();
 
     private SteppedClient connect() {
@@ -47,7 +50,8 @@ class ChannelRequestsTest {
             publish("amq.fanout", key, Map.of());
         }
         send(new Method.BasicQos(0, 2_000, false));
-        assertThat(send(new Method.BasicConsume("q", "", false, false, false, false, FieldTable.EMPTY)))
+        FieldTable receipts = FieldTable.of(Map.of("x-receipts", true));
+        assertThat(send(new Method.BasicConsume("q", "", false, false, false, false, receipts)))
                 .hasSize(1 + keys.length);
     }
 
@@ -67,8 +71,8 @@ class ChannelRequestsTest {
         return heard();
     }
 
-    private List<String> request(String verb, Object tag, Object millis) {
-        return publish("amq.delivery", verb, Map.of("tag", tag, "ms", millis));
+    private List<String> request(String verb, long tag, Object millis) {
+        return publish("amq.delivery", verb, Map.of("receipt", receiptsByTag.get(tag), "ms", millis));
     }
 
     private List<String> ack(long tag) {
@@ -85,9 +89,15 @@ class ChannelRequestsTest {
     private List<String> heard() {
         List<String> heard = new ArrayList<>();
         FrameReader reader = new FrameReader(0);
+        Method last = null;
         while (reader.next(client.written())) {
+            ByteBuf payload = client.written().slice(reader.payloadIndex(), reader.payloadLength());
             if (reader.type() == FrameReader.METHOD) {
-                heard.add(describe(Method.read(client.written().slice(reader.payloadIndex(), reader.payloadLength()))));
+                last = Method.read(payload);
+                heard.add(describe(last));
+            } else if (reader.type() == FrameReader.HEADER && last instanceof Method.BasicDeliver delivery) {
+                FieldTable headers = EncodedProperties.headers(ByteBufUtil.getBytes(payload.skipBytes(12)));
+                receiptsByTag.put(delivery.deliveryTag(), headers.get("x-receipt"));
             }
         }
         return heard;
@@ -198,7 +208,7 @@ class ChannelRequestsTest {
                 SteppedBroker.VHOST,
                 Policy.of("p", "q", Policy.Target.QUEUES, 0, Map.of("consumer-timeout", 20_000), true)));
         consume(ELASTIC, "long");
-        request("extend", "1", "600000");
+        request("extend", 1, "600000");
         assertThat(after(19_000)).isEmpty();
         assertThat(after(2_000)).singleElement().asString().contains("timed out", "20000 ms");
     }
@@ -284,18 +294,15 @@ class ChannelRequestsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "later, 1, 5, routing key",
-        "postpone, 0, 5, 'tag'",
-        "postpone, 1.5, 5, 'tag'",
-        "postpone, 2, 5, unknown delivery tag 2",
-        "postpone, 1, -5, 'ms'",
-        "back-off, 1, soon, 'ms'",
-        "extend, 1, 0, above 0",
-        "postpone, 1, 1E999999999, 'ms'"
+        "later, 5, routing key",
+        "postpone, -5, 'ms'",
+        "back-off, soon, 'ms'",
+        "extend, 0, above 0",
+        "postpone, 1E999999999, 'ms'"
     })
-    void aBadRequestClosesTheChannelAndRequeuesItsDeliveries(String verb, String tag, String millis, String cause) {
+    void aBadRequestClosesTheChannelAndRequeuesItsDeliveries(String verb, String millis, String cause) {
         consume(ELASTIC, "a");
-        assertThat(request(verb, tag, millis))
+        assertThat(request(verb, 1, millis))
                 .singleElement()
                 .asString()
                 .startsWith("PRECONDITION_FAILED")
@@ -306,7 +313,7 @@ class ChannelRequestsTest {
     @Test
     void aQueueWithoutDelayedRetryRefusesAPostponement() {
         consume(Map.of("x-queue-type", "quorum"), "a");
-        assertThat(request("postpone", 1, 5)).singleElement().asString().contains("'postpone' needs delayed retry");
+        assertThat(request("postpone", 1, 5)).singleElement().asString().contains("need delayed retry");
     }
 
     @Test

@@ -176,12 +176,16 @@ class ReceiptsTest {
         sender.publish("amq.fanout", "a", leaving(freeBytes));
         worker.consume(false, Map.of());
 
-        worker.send(publishing(1, "amq.delivery", "postpone", Map.of("tag", 1, "ms", 1_000)));
+        // The frame may have no room for a receipt, so the test derives it from that of the next delivery.
+        sender.publish("amq.fanout", "b", Map.of());
+        worker.send(1, new Method.BasicAck(2, false));
+        Receipt next = Receipt.parse(worker.headers.remove(1).get("x-receipt"));
+        sender.request("postpone", new Receipt(next.node(), next.holder(), 1).toString(), 1_000);
         worker.send(1, new Method.BasicNack(1, false, true));
         assertThat(after(2_000)).containsExactly("a");
-        worker.send(1, new Method.BasicNack(2, false, true));
+        worker.send(1, new Method.BasicNack(3, false, true));
         assertThat(after(5_000)).containsExactly("a");
-        assertThat(worker.send(1, new Method.BasicNack(3, false, false))).containsExactly("a");
+        assertThat(worker.send(1, new Method.BasicNack(4, false, false))).containsExactly("a");
 
         assertThat(worker.headers).hasSize(4).allMatch(headers -> headers.has("pad"));
         assertThat(worker.headers.get(1).has("x-postponed-count")).isEqualTo(freeBytes >= 100);
@@ -372,14 +376,11 @@ class ReceiptsTest {
     }
 
     @Test
-    void anApplicationsOwnHeadersOfTheSameNamesKeepWorking() {
+    void anApplicationsOwnHeaderOfTheSameNameIsKeptIfReceiptsAreOff() {
         declare(ELASTIC);
         sender.publish("amq.fanout", "a", Map.of("x-receipt", "invoice-17"));
         worker.consume(false, Map.of("x-receipts", false));
         assertThat(worker.receipt(0)).isEqualTo("invoice-17");
-        assertThat(worker.send(
-                        publishing(1, "amq.delivery", "postpone", Map.of("receipt", "invoice-17", "tag", 1, "ms", 0))))
-                .containsExactly("a");
     }
 
     @Test

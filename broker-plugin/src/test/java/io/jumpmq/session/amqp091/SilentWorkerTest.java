@@ -3,6 +3,7 @@ package io.jumpmq.session.amqp091;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
@@ -55,6 +56,18 @@ class SilentWorkerTest {
         Worker consume(String queue) {
             call(new Method.BasicConsume(queue, queue, false, false, false, false, FieldTable.EMPTY));
             return this;
+        }
+
+        /** The receipt of its first delivery. */
+        Object receipt() {
+            ByteBuf written = client.written().duplicate();
+            FrameReader reader = new FrameReader(0);
+            do {
+                assertThat(reader.next(written)).isTrue();
+            } while (reader.type() != FrameReader.HEADER);
+            ByteBuf payload = written.slice(reader.payloadIndex(), reader.payloadLength());
+            return EncodedProperties.headers(ByteBufUtil.getBytes(payload.skipBytes(12)))
+                    .get("x-receipt");
         }
 
         void work() {
@@ -204,7 +217,7 @@ class SilentWorkerTest {
         publish("jobs", "long");
         Worker worker = new Worker(HEARTBEAT_SECONDS).consume("jobs");
         ByteBuf properties = Unpooled.buffer().writeShort(ONLY_HEADERS);
-        FieldTable.of(Map.of("tag", 1, "ms", 600_000)).write(properties);
+        FieldTable.of(Map.of("receipt", worker.receipt(), "ms", 600_000)).write(properties);
         worker.send(out -> {
             FrameWriter.method(out, 1, new Method.BasicPublish("amq.delivery", "extend", false, false));
             FrameWriter.content(out, 1, ByteBufUtil.getBytes(properties), new byte[0], 0);

@@ -112,16 +112,6 @@ public final class UnackedDeliveries<T> {
         count++;
     }
 
-    /** Whether a delivery with a lower tag is unacknowledged. */
-    public boolean holdsBelow(long tag) {
-        for (long at = oldest; at < Math.min(tag, next); at++) {
-            if (places[slot(at)] != null) {
-                return true;
-            }
-        }
-        return aside.lowerKey(tag) != null;
-    }
-
     /** Whether the delivery with this tag is unacknowledged. */
     public boolean holds(long tag) {
         return tag < oldest ? aside.containsKey(tag) : tag < next && places[slot(tag)] != null;

@@ -59,7 +59,6 @@ class UnackedDeliveriesTest {
                     case 5, 6 -> {
                         long tag = random.nextLong(next + 2);
                         assertThat(unacked.holds(tag)).as("seed %d", seed).isEqualTo(model.containsKey(tag));
-                        assertThat(unacked.holdsBelow(tag)).as("seed %d", seed).isEqualTo(model.lowerKey(tag) != null);
                         Long taken = unacked.take(tag);
                         assertThat(taken).as("seed %d", seed).isEqualTo(model.remove(tag));
                         if (taken != null) {
