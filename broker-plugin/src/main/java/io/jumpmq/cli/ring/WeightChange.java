@@ -4,6 +4,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.management.api.rings.MinimalChange;
+import io.jumpmq.management.api.rings.MinimalReport;
 import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
@@ -19,17 +20,17 @@ import org.jspecify.annotations.Nullable;
 final class WeightChange {
     private final Map<String, Integer> weights;
     private final RingPlan<String> plan;
-    private final @Nullable MinimalChange<String> minimal;
+    private final @Nullable MinimalReport<String> report;
     private final boolean isRepeated;
 
     private WeightChange(
             Map<String, Integer> weights,
             RingPlan<String> plan,
-            @Nullable MinimalChange<String> minimal,
+            @Nullable MinimalReport<String> report,
             boolean isRepeated) {
         this.weights = weights;
         this.plan = plan;
-        this.minimal = minimal;
+        this.report = report;
         this.isRepeated = isRepeated;
     }
 
@@ -43,43 +44,42 @@ final class WeightChange {
             if (!isMinimal) {
                 return unscaled(ring, console);
             }
-            MinimalChange<String> minimal = scale(ring, "--file " + Shell.quote(file.toString()));
-            misfit(minimal).ifPresent(reason -> {
+            MinimalReport<String> report = scale(ring, "--file " + Shell.quote(file.toString()));
+            misfit(report).ifPresent(reason -> {
                 throw new UsageException(reason);
             });
-            return scaled(ring, minimal, false, console);
+            return scaled(ring, report, false, console);
         }
 
         WeightChange ofRing(LiveRing live, RingState<String> ring, Console console) {
             if (!isMinimal) {
                 return unscaled(ring, console);
             }
-            MinimalChange<String> minimal = scale(ring, live.arguments());
+            MinimalReport<String> report = scale(ring, live.arguments());
             // The first run of this command has scaled the weights that it does not name. Scaling against those again
             // would move more keys with each run.
-            Optional<MinimalChange<String>> made = minimal.isRelative()
+            Optional<MinimalReport<String>> made = report.change().isRelative()
                     ? live.beforeLastChange(ring.epoch())
                             .map(earlier -> scale(earlier, live.arguments()))
-                            .filter(earlier -> earlier.leadsTo(ring))
+                            .filter(earlier -> earlier.change().leadsTo(ring))
                     : Optional.empty();
             if (made.isPresent()) {
                 return scaled(ring, made.get(), true, console);
             }
-            misfit(minimal).ifPresent(reason -> {
+            misfit(report).ifPresent(reason -> {
                 throw new RefusedException(reason);
             });
-            return scaled(ring, minimal, false, console);
+            return scaled(ring, report, false, console);
         }
 
-        private MinimalChange<String> scale(RingState<String> ring, String arguments) {
-            return new MinimalChange<>(
-                    ring,
-                    named,
-                    new MinimalChange.Names<>(arguments, RingFile::shown, name -> !RingFile.isExchange(name)));
+        private MinimalReport<String> scale(RingState<String> ring, String arguments) {
+            return new MinimalReport<>(
+                    new MinimalChange<>(ring, named),
+                    new MinimalReport.Names<>(arguments, RingFile::shown, name -> !RingFile.isExchange(name)));
         }
 
-        private static Optional<String> misfit(MinimalChange<String> minimal) {
-            return minimal.misfit(buckets -> {}).map(RingReport::printable);
+        private static Optional<String> misfit(MinimalReport<String> report) {
+            return report.misfit(buckets -> {}).map(RingReport::printable);
         }
 
         private WeightChange unscaled(RingState<String> ring, Console console) {
@@ -88,10 +88,13 @@ final class WeightChange {
 
         /** Leaves out the destinations that the change does not concern, so that it needs no permission for them. */
         private WeightChange scaled(
-                RingState<String> ring, MinimalChange<String> minimal, boolean isRepeated, Console console) {
-            Map<String, Integer> weights = new LinkedHashMap<>(minimal.weights());
-            weights.keySet().removeIf(name -> !pins && !named.containsKey(name) && !minimal.changes(name));
-            return new WeightChange(weights, RingArguments.plan(ring, weights, console), minimal, isRepeated);
+                RingState<String> ring, MinimalReport<String> report, boolean isRepeated, Console console) {
+            Map<String, Integer> weights = new LinkedHashMap<>(report.change().weights());
+            weights.keySet()
+                    .removeIf(name -> !pins
+                            && !named.containsKey(name)
+                            && !report.change().changes(name));
+            return new WeightChange(weights, RingArguments.plan(ring, weights, console), report, isRepeated);
         }
     }
 
@@ -111,14 +114,16 @@ final class WeightChange {
      * @throws RefusedException if the scaled weights would stall an ordered ring
      */
     MovedTraffic complete(MovedTraffic forecast, Predicate<String> hangs, Map<String, Integer> pins) {
-        if (minimal == null) {
+        if (report == null) {
             return forecast;
         }
         Forecast preview = forecast.forecast();
-        minimal.stall(preview, hangs).ifPresent(reason -> {
+        report.stall(preview, hangs).ifPresent(reason -> {
             throw new RefusedException(RingReport.printable(reason));
         });
         return forecast.with(new ScalingReport(
-                minimal.document(preview, pins::containsKey, RingFile::plain), minimal.isRelative(), isRepeated));
+                report.document(preview, pins::containsKey, RingFile::plain),
+                report.change().isRelative(),
+                isRepeated));
     }
 }

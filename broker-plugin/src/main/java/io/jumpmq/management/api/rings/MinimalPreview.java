@@ -37,14 +37,14 @@ final class MinimalPreview {
                 named.put(member, weight.after());
             }
         });
-        MinimalChange<RingMember> minimal = new MinimalChange<>(
-                unscaled.before(),
-                named,
-                new MinimalChange.Names<>(
-                        MinimalChange.Names.ofExchange(call.at("vhost"), call.at("exchange")),
+        MinimalChange<RingMember> minimal = new MinimalChange<>(unscaled.before(), named);
+        MinimalReport<RingMember> report = new MinimalReport<>(
+                minimal,
+                new MinimalReport.Names<>(
+                        MinimalReport.Names.ofExchange(call.at("vhost"), call.at("exchange")),
                         MinimalPreview::name,
                         member -> member.destination().isQueue()));
-        minimal.misfit(buckets -> RingMemory.reserveBuckets(call, buckets)).ifPresent(MinimalPreview::refuse);
+        report.misfit(buckets -> RingMemory.reserveBuckets(call, buckets)).ifPresent(MinimalPreview::refuse);
         // The ring grows by at most its own size before it shrinks again.
         RingMemory.reserveBuckets(call, 2L * unscaled.before().bucketCount());
         ChangeDocument preview =
@@ -53,10 +53,10 @@ final class MinimalPreview {
                 .filter(one -> one.hangs() && !one.name().isExchange())
                 .map(one -> one.name().destination())
                 .collect(Collectors.toSet());
-        minimal.stall(preview.forecast(), member -> hanging.contains(name(member)))
+        report.stall(preview.forecast(), member -> hanging.contains(name(member)))
                 .ifPresent(MinimalPreview::refuse);
         return new ChangeDocument.Scaled(
-                preview, minimal.document(preview.forecast(), member -> isPinned(call, member), MinimalPreview::name));
+                preview, report.document(preview.forecast(), member -> isPinned(call, member), MinimalPreview::name));
     }
 
     private static String name(RingMember member) {

@@ -1,0 +1,188 @@
+package io.jumpmq.management.api.rings;
+
+import static java.util.stream.Collectors.joining;
+
+import io.jumpmq.management.api.rings.document.DestinationName;
+import io.jumpmq.management.api.rings.document.Forecast;
+import io.jumpmq.management.api.rings.document.Scaling;
+import io.jumpmq.management.api.rings.document.Warning;
+import io.jumpmq.ring.Ring;
+import io.jumpmq.ring.ScaledWeights;
+import io.jumpmq.text.Shell;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Puts a {@link MinimalChange} into words: the reasons to refuse it, with advice, and its part of a preview.
+ *
+ * @param <D> how the ring identifies a destination
+ */
+public final class MinimalReport<D> {
+    private static final String ALL_WOULD_WAIT =
+            "the ring is ordered, so with --minimal all queues that gain keys would wait for these queues, ";
+
+    /**
+     * How messages and commands name a ring and its destinations.
+     *
+     * @param ring the arguments that select the ring in a command, quoted for a shell
+     */
+    public record Names<D>(String ring, Function<D, String> of, Predicate<D> isQueue) {
+        public static String ofExchange(String vhost, String exchange) {
+            return Shell.quote(exchange) + (vhost.equals("/") ? "" : " -p " + Shell.quote(vhost));
+        }
+    }
+
+    private final MinimalChange<D> change;
+    private final ScaledWeights<D> scaled;
+    private final Names<D> names;
+
+    public MinimalReport(MinimalChange<D> change, Names<D> names) {
+        this.change = change;
+        this.scaled = change.scaled();
+        this.names = names;
+    }
+
+    public MinimalChange<D> change() {
+        return change;
+    }
+
+    /**
+     * Why the ring cannot take the scaled weights, with the alternatives and their costs; empty if it can.
+     *
+     * @param reserveBuckets called with the size of each ring that is built to compute a cost
+     */
+    public Optional<String> misfit(LongConsumer reserveBuckets) {
+        return switch (scaled.fit()) {
+            case FITS -> Optional.empty();
+            case RING_TOO_SMALL ->
+                Optional.of("the ring is too small for --minimal: its weights add up to "
+                        + change.before().bucketCount()
+                        + ", so rounding would change a destination's share by "
+                        + RingWarnings.percent(scaled.roundingError()) + " of that share, and the limit is "
+                        + RingWarnings.percent(ScaledWeights.MAX_ROUNDING_ERROR) + withoutOption(reserveBuckets)
+                        + change.enlargement()
+                                .map(larger -> advice(larger, reserveBuckets))
+                                .orElse(""));
+            case WEIGHT_TOO_LARGE ->
+                Optional.of("--minimal would exceed the largest weight, " + Ring.MAX_WEIGHT + ", for "
+                        + list(change.tooHeavy())
+                        + withoutOption(reserveBuckets));
+            case RING_TOO_LARGE ->
+                Optional.of("the ring is too large for --minimal: it would exceed " + Ring.MAX_BUCKETS
+                        + " buckets during the change. Make the change in smaller steps, or omit --minimal");
+        };
+    }
+
+    private String withoutOption(LongConsumer reserveBuckets) {
+        return ". Without --minimal, the change moves " + cost(change.named(), reserveBuckets) + " of all keys";
+    }
+
+    private String advice(MinimalChange.Enlargement<D> enlargement, LongConsumer reserveBuckets) {
+        int factor = enlargement.factor();
+        Map<D, Integer> larger = enlargement.weights();
+        String advice = (change.onlyRemoves()
+                        ? ". To use --minimal, first multiply all weights by " + factor
+                        : ". To use --minimal for later changes, multiply the wanted weights by " + factor + " now")
+                + ". That moves " + cost(larger, reserveBuckets) + " of all keys once, and clients must then bind"
+                + " with the new weights, unless you pin them";
+        if (!larger.keySet().stream().allMatch(names.isQueue())) {
+            return advice; // A command cannot name an exchange as a destination.
+        }
+        return advice + ": "
+                + command(
+                        "set",
+                        larger.entrySet().stream().map(one -> names.of().apply(one.getKey()) + "=" + one.getValue()));
+    }
+
+    private String cost(Map<D, Integer> weights, LongConsumer reserveBuckets) {
+        return RingWarnings.percent(change.cost(weights, reserveBuckets));
+    }
+
+    private String command(String verb, Stream<String> arguments) {
+        List<String> all = arguments.toList();
+        boolean looksLikeOption = all.stream().anyMatch(argument -> argument.startsWith("-"));
+        return "jumpmq ring " + verb + " " + names.ring() + (looksLikeOption ? " -- " : " ")
+                + all.stream().map(Shell::quote).collect(joining(" "));
+    }
+
+    /**
+     * Why the change would stall an ordered ring, with the alternatives; empty if it would not.
+     *
+     * @param hangs whether the broker reports that a destination's consumer hangs
+     */
+    public Optional<String> stall(Forecast forecast, Predicate<D> hangs) {
+        Forecast.Wait wait = forecast.longestWait();
+        return wait == null
+                ? Optional.empty()
+                : stallWithoutConsumers(wait.withoutConsumers()).or(() -> stallByHangs(hangs));
+    }
+
+    /** A retirement is no alternative here, because it waits for the hanging deliveries too. */
+    private Optional<String> stallByHangs(Predicate<D> hangs) {
+        String queues = list(change.shrinking().filter(names.isQueue()).filter(hangs));
+        return queues.isEmpty()
+                ? Optional.empty()
+                : Optional.of(ALL_WOULD_WAIT + "whose consumers hang: " + queues
+                        + ". Repair or stop those consumers' processes, and then try again. This command names them: "
+                        + "jumpmq ring check " + names.ring());
+    }
+
+    private Optional<String> stallWithoutConsumers(List<String> queues) {
+        if (queues.isEmpty()) {
+            return Optional.empty();
+        }
+        String reason = ALL_WOULD_WAIT + "which have a backlog and no consumer: " + RingWarnings.list(queues.stream());
+        return Optional.of(
+                queues.size() < change.present().size()
+                        ? reason + ". Start their consumers, or retire them: "
+                                + command("drain --move", queues.stream())
+                        : reason + ". Start their consumers; 'ring drain --move' cannot retire all queues of a ring");
+    }
+
+    /**
+     * Describes the scaling, for a preview.
+     *
+     * @param isPinned whether a destination is pinned after the change
+     */
+    public Scaling document(Forecast forecast, Predicate<D> isPinned, Function<D, String> plainNames) {
+        List<Scaling.Weight> all = new ArrayList<>();
+        change.weights()
+                .forEach((one, weight) -> all.add(new Scaling.Weight(
+                        DestinationName.of(
+                                plainNames.apply(one), !names.isQueue().test(one)),
+                        change.present().getOrDefault(one, 0),
+                        scaled.wanted().getOrDefault(one, 0),
+                        weight)));
+        return new Scaling(all, scaled.roundingError(), warnings(forecast, isPinned));
+    }
+
+    private List<Warning> warnings(Forecast forecast, Predicate<D> isPinned) {
+        List<Warning> all = new ArrayList<>();
+        if (forecast.longestWait() != null) {
+            all.add(new Warning(
+                    "all_wait",
+                    "the ring is ordered, so all queues that gain keys (" + list(change.growing())
+                            + ") deliver no new messages until the shrinking queues (" + list(change.shrinking())
+                            + ") have settled their older ones"));
+        }
+        String unpinned =
+                list(change.weights().keySet().stream().filter(change::changes).filter(isPinned.negate()));
+        if (!unpinned.isEmpty()) {
+            all.add(new Warning(
+                    "unpinned",
+                    "clients' binds would undo the new weights of " + unpinned + ". To keep them, add --pin to"
+                            + " 'ring set' or 'ring drain', or use 'Set and pin' on the ring's page"));
+        }
+        return all;
+    }
+
+    private String list(Stream<D> destinations) {
+        return RingWarnings.list(destinations.map(names.of()));
+    }
+}
