@@ -5,6 +5,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Polling;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +32,6 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 final class ClusterMoveCommand implements Callable<Integer> {
     private static final long POLL_MILLIS = 300;
-    private static final double NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Console console;
 
@@ -71,12 +70,12 @@ final class ClusterMoveCommand implements Callable<Integer> {
         String to = RingArguments.given(node);
         ManagementClient client = ClusterCommands.client(connect);
         String path = ManagementClient.path("queues", vhost, name);
-        long begun = System.nanoTime();
+        Polling polling = new Polling(POLL_MILLIS, Polling.NO_TIMEOUT);
         client.put(path + "/home?await=all", Map.of("node", to));
         JsonNode document = client.get(path);
         while (!isNotAwaited && document.path("move").isObject()) {
             console.showProgress(left(document.path("move")));
-            Thread.sleep(POLL_MILLIS);
+            polling.pause();
             document = client.get(path);
         }
         console.showProgress("");
@@ -87,7 +86,7 @@ final class ClusterMoveCommand implements Callable<Integer> {
             throw new RefusedException("queue '" + name + "' is on node " + home + ": the move was cancelled, or node "
                     + to + " failed or left the cluster");
         }
-        double seconds = (System.nanoTime() - begun) / NANOS;
+        double seconds = polling.elapsedSeconds();
         console.print(
                 format == Format.json
                         ? Json.pretty(result(name, home, isDone, seconds))

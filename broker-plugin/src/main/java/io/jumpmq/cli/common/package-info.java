@@ -1,4 +1,4 @@
-/** What all commands share: the console, exit codes, errors, output formats and input of keys. */
+/** What all commands share: the console, exit codes, errors, output formats, tables, polling and input of keys. */
 @NullMarked
 package io.jumpmq.cli.common;
 

@@ -8,13 +8,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** The verbs for cluster membership and status. */
 final class ClusterVerbs {
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final long POLL_MILLIS = 250;
 
     private ClusterVerbs() {}
 
@@ -177,12 +175,8 @@ final class ClusterVerbs {
         }
         ctl.banner("Will wait for at least " + wanted + " nodes to join the cluster of "
                 + ctl.client().target() + ". Timeout: " + ctl.timeoutSeconds + " seconds.");
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ctl.timeoutSeconds);
-        while (online(ctl) < wanted) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new CtlException(CtlException.TIMEOUT, "Error:\nfewer than " + wanted + " nodes are online");
-            }
-            Thread.sleep(POLL_MILLIS);
+        if (!ctl.polling().until(() -> online(ctl) >= wanted)) {
+            throw new CtlException(CtlException.TIMEOUT, "Error:\nfewer than " + wanted + " nodes are online");
         }
     }
 
@@ -191,7 +185,7 @@ final class ClusterVerbs {
         try {
             return running(nodes(ctl)).size();
         } catch (ManagementException e) {
-            if (e.status() == ManagementException.NO_ANSWER || e.status() == ManagementException.STOPPED) {
+            if (e.isOutage()) {
                 return 0;
             }
             throw e;

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -219,30 +218,27 @@ final class ReplicaVerbs {
 
     private static void await(QueuesCommand command, Supplier<List<JsonNode>> queues, Predicate<JsonNode> isDone)
             throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(command.timeoutSeconds);
-        while (true) {
-            List<JsonNode> pending =
-                    queues.get().stream().filter(isDone.negate()).toList();
-            if (pending.isEmpty()) {
-                return;
-            }
-            for (JsonNode queue : pending) {
-                if (!queue.has("move")) {
-                    throw new CtlException(
-                            CtlException.UNAVAILABLE,
-                            "Error:\nthe hand-over of queue '" + Rows.cell(queue.path("name"))
-                                    + "' was abandoned because a node failed or another command replaced it;"
-                                    + " check 'jumpmq queues quorum_status' and try again");
-                }
-            }
-            if (System.nanoTime() - deadline > 0) {
-                throw new CtlException(
-                        CtlException.TIMEOUT,
-                        "Error:\nthe hand-over is not complete after " + command.timeoutSeconds
-                                + " s and continues in the background; 'jumpmq cluster status' shows the progress");
-            }
-            Thread.sleep(VerbCommand.POLL_MILLIS);
+        if (!command.polling().until(() -> areHandedOver(queues.get(), isDone))) {
+            throw new CtlException(
+                    CtlException.TIMEOUT,
+                    "Error:\nthe hand-over is not complete after " + command.timeoutSeconds
+                            + " s and continues in the background; 'jumpmq cluster status' shows the progress");
         }
+    }
+
+    /** Whether all hand-overs are complete. It fails if one has been abandoned. */
+    private static boolean areHandedOver(List<JsonNode> queues, Predicate<JsonNode> isDone) {
+        List<JsonNode> pending = queues.stream().filter(isDone.negate()).toList();
+        for (JsonNode queue : pending) {
+            if (!queue.has("move")) {
+                throw new CtlException(
+                        CtlException.UNAVAILABLE,
+                        "Error:\nthe hand-over of queue '" + Rows.cell(queue.path("name"))
+                                + "' was abandoned because a node failed or another command replaced it;"
+                                + " check 'jumpmq queues quorum_status' and try again");
+            }
+        }
+        return pending.isEmpty();
     }
 
     private static void force(QueuesCommand command, List<String> arguments) {

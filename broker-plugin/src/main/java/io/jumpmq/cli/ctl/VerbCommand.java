@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.OutputOptions;
 import io.jumpmq.cli.common.OutputOptions.Style;
+import io.jumpmq.cli.common.Polling;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
@@ -17,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
         })
 @SuppressWarnings("UnusedVariable") // Scripts pass options that have no effect here but must be accepted.
 public abstract class VerbCommand implements Callable<Integer> {
-    static final long POLL_MILLIS = 200;
+    private static final long POLL_MILLIS = 200;
 
     /**
      * The values of an API response's {@code error} field that give the exit code for invalid data. Otherwise only a
@@ -313,20 +313,25 @@ public abstract class VerbCommand implements Callable<Integer> {
      * --timeout.
      */
     void await(Runnable request) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        Polling polling = polling();
         while (true) {
             try {
                 request.run();
                 return;
             } catch (ManagementException e) {
-                if (e.status() != ManagementException.NO_ANSWER && e.status() != ManagementException.STOPPED) {
+                if (!e.isOutage()) {
                     throw e;
-                } else if (System.nanoTime() - deadline > 0) {
+                } else if (polling.hasTimedOut()) {
                     throw new CtlException(CtlException.TIMEOUT, "Error:\n" + e.getMessage());
                 }
             }
-            Thread.sleep(POLL_MILLIS);
+            polling.pause();
         }
+    }
+
+    /** Begins a wait of at most --timeout. */
+    Polling polling() {
+        return new Polling(POLL_MILLIS, timeoutSeconds);
     }
 
     boolean asJson() {

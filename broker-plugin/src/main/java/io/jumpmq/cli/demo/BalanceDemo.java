@@ -1,13 +1,13 @@
 package io.jumpmq.cli.demo;
 
 import com.rabbitmq.client.Connection;
+import io.jumpmq.cli.common.Polling;
 import io.jumpmq.cli.ring.RingReport;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -22,7 +22,7 @@ final class BalanceDemo {
     private static final int CONSUMERS = 12;
     private static final double EVEN = 1.15;
     private static final long PAUSE_MILLIS = 500;
-    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long TIMEOUT_SECONDS = 60;
 
     private final KeyedWorkload workload;
 
@@ -52,9 +52,9 @@ final class BalanceDemo {
                 ZipfKeys.KEYS,
                 ZipfKeys.hottestPercent(sample)));
         say.accept("  the broker measures the load for about 10 s, then moves buckets\n");
-        long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (max(measure()) > EVEN && System.nanoTime() - deadline < 0) {
-            Thread.sleep(PAUSE_MILLIS);
+        Polling polling = new Polling(PAUSE_MILLIS, TIMEOUT_SECONDS);
+        while (max(measure()) > EVEN && !polling.hasTimedOut()) {
+            polling.pause();
         }
         double[] after = measure(); // Measure again: the last sample may have begun before buckets moved.
         int outOfOrder = workload.takeKeysOutOfOrder();

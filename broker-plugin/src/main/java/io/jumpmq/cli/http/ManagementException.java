@@ -66,6 +66,11 @@ public final class ManagementException extends RuntimeException {
         return status;
     }
 
+    /** Whether the broker is unreachable, stopped or temporarily unavailable, so that a later request may succeed. */
+    public boolean isOutage() {
+        return status == NO_ANSWER || status == STOPPED;
+    }
+
     /** Whether the request may have changed something. */
     public boolean isOutcomeUnknown() {
         return isOutcomeUnknown;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Polling;
 import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.ManagementException;
@@ -12,14 +13,11 @@ import io.jumpmq.management.api.rings.document.DrainProgress;
 import io.jumpmq.management.api.rings.document.HistoryEntry;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
-import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -30,7 +28,6 @@ final class DrainWait {
     /** How long a node or a queue may be unreachable. Clients wait equally long for a failover. */
     private static final long OUTAGE_SECONDS = 30;
 
-    private static final long LOG_SECONDS = 10;
     private static final int NAMES_SHOWN = 5;
     private static final String RETRY = ". The change is in effect; repeat the command to keep waiting";
 
@@ -45,11 +42,11 @@ final class DrainWait {
             names = "--drain-timeout",
             paramLabel = "SECONDS",
             description = "How long --wait-drained waits before the command exits with 1. Default: no limit.")
-    private double timeoutSeconds = Double.POSITIVE_INFINITY;
+    private double timeoutSeconds = Polling.NO_TIMEOUT;
 
     /** Refuses bad options, before anything is changed. */
     void check(boolean isLive) {
-        if (!wanted && timeoutSeconds != Double.POSITIVE_INFINITY) {
+        if (!wanted && timeoutSeconds != Polling.NO_TIMEOUT) {
             throw new UsageException("--drain-timeout needs --wait-drained");
         } else if (wanted && !isLive) {
             throw new UsageException("--wait-drained needs an exchange of a running broker; omit it with --file");
@@ -87,13 +84,14 @@ final class DrainWait {
      *
      * @param upToEpoch later changes do not count
      */
-    int await(LiveRing ring, Set<String> destinations, long upToEpoch, Console console, Format format) {
+    int await(LiveRing ring, Set<String> destinations, long upToEpoch, Console console, Format format)
+            throws InterruptedException {
         if (!wanted) {
             return ExitCodes.OK;
         }
         console.flush();
         long epoch = latestChange(ring, destinations, upToEpoch);
-        int code = new Polling(ring, epoch, console).run();
+        int code = new Wait(ring, epoch, console).run();
         if (code == ExitCodes.OK && format == Format.text) {
             console.print("Drained: the queues that lost keys have no messages from before epoch " + epoch + ".\n");
         }
@@ -113,32 +111,31 @@ final class DrainWait {
     }
 
     /** The state of one wait, which polls the broker. */
-    private final class Polling {
+    private final class Wait {
         private final LiveRing ring;
         private final long epoch;
         private final Console console;
-        private final long startNanos = System.nanoTime();
+        private final Polling polling = new Polling(POLL_MILLIS, timeoutSeconds);
         private @Nullable JsonNode marks;
-        private double loggedAtSeconds;
 
-        Polling(LiveRing ring, long epoch, Console console) {
+        Wait(LiveRing ring, long epoch, Console console) {
             this.ring = ring;
             this.epoch = epoch;
             this.console = console;
         }
 
-        int run() {
+        int run() throws InterruptedException {
             double reachedAtSeconds = 0;
             for (Status status = poll(); !status.isDrained(); status = poll()) {
-                double now = elapsedSeconds();
+                double now = polling.elapsedSeconds();
                 reachedAtSeconds = status.isOutage() ? reachedAtSeconds : now;
-                if (now >= timeoutSeconds || now - reachedAtSeconds >= OUTAGE_SECONDS) {
+                if (polling.hasTimedOut() || now - reachedAtSeconds >= OUTAGE_SECONDS) {
                     console.showProgress("");
                     console.complain((status.isOutage() ? "" : "timed out: ") + status.text() + RETRY);
                     return status.isOutage() ? ExitCodes.REFUSED : ExitCodes.NO;
                 }
-                report(status.text(), now);
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+                polling.report(console, "waiting: ", status.text());
+                polling.pause();
             }
             console.showProgress("");
             return ExitCodes.OK;
@@ -151,24 +148,11 @@ final class DrainWait {
                 marks = answer.namesIn(DrainProgress.MARK_OUTDATED).isEmpty() ? known : null;
                 return Status.of(answer);
             } catch (ManagementException e) {
-                if (e.status() != HttpURLConnection.HTTP_UNAVAILABLE && e.status() != ManagementException.NO_ANSWER) {
+                if (!e.isOutage()) {
                     throw e;
                 }
                 return new Status(false, true, String.valueOf(e.getMessage()));
             }
-        }
-
-        private void report(String text, double nowSeconds) {
-            if (console.progress()) {
-                console.showProgress(text);
-            } else if (nowSeconds - loggedAtSeconds >= LOG_SECONDS) {
-                loggedAtSeconds = nowSeconds;
-                console.err().println("waiting: " + text);
-            }
-        }
-
-        private double elapsedSeconds() {
-            return (System.nanoTime() - startNanos) / 1e9;
         }
     }
 

@@ -4,12 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
+import io.jumpmq.cli.common.Polling;
 import io.jumpmq.cli.common.UsageException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -49,17 +48,17 @@ final class RouterWait {
     /**
      * Waits until the routers have every change that the queried node has applied so far, and returns the exit code.
      */
-    int await(LiveRing ring, Console console, Format format) {
+    int await(LiveRing ring, Console console, Format format) throws InterruptedException {
         if (share == null) {
             return ExitCodes.OK;
         }
         BigDecimal percent = new BigDecimal(share.equals("all") ? "100" : share.replace("%", ""));
         long epoch = ring.state().epoch();
-        long start = System.nanoTime();
+        Polling polling = new Polling(POLL_MILLIS, timeoutSeconds);
         JsonNode routers = ring.routers();
         long index = newestIndex(routers);
-        while (!isEnough(routers, index, percent) && (System.nanoTime() - start) / 1e9 < timeoutSeconds) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+        while (!isEnough(routers, index, percent) && !polling.hasTimedOut()) {
+            polling.pause();
             routers = ring.routers();
         }
         List<String> lacking = lacking(routers, index);
