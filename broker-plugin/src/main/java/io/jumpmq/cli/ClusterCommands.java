@@ -1,5 +1,6 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
@@ -180,11 +181,11 @@ final class ClusterCommands {
     // Formats the cluster status as text.
 
     private static String text(JsonNode status) {
-        List<String[]> rows = new ArrayList<>(List.<String[]>of(TITLES));
+        Table table = new Table().add(TITLES);
         List<String> alarms = new ArrayList<>();
         for (JsonNode node : status.path("nodes")) {
             String name = node.path("name").asText();
-            rows.add(new String[] {
+            table.add(
                 name,
                 node.path("role").asText(),
                 node.path("reachable").asBoolean() ? "up" : "unreachable",
@@ -192,8 +193,7 @@ final class ClusterCommands {
                         ? "?"
                         : node.path("applied_index").asText(),
                 node.path("address").asText(),
-                node.path("version").asText()
-            });
+                node.path("version").asText());
             node.path("alarms").forEach(alarm -> alarms.add(name + ": " + alarm.asText()));
         }
         StringBuilder text = new StringBuilder("Cluster ")
@@ -206,7 +206,7 @@ final class ClusterCommands {
                                 ? "quorum is available.\n"
                                 : "NO QUORUM. This node cannot change the topology, but still routes messages.\n")
                 .append('\n');
-        rows.forEach(row -> text.append(line(row, rows)));
+        text.append(table.text());
         text.append(votingNote("\n", status));
         status.path("nodes").forEach(node -> text.append(tags(node)));
         status.path("links").forEach(link -> text.append(link(link)));
@@ -253,17 +253,6 @@ final class ClusterCommands {
                 move.path("from").asText(),
                 move.path("to").asText(),
                 ClusterMoveCommand.left(move));
-    }
-
-    static String line(String[] row, List<String[]> rows) {
-        StringBuilder line = new StringBuilder();
-        for (int column = 0; column < row.length; column++) {
-            int at = column;
-            int width =
-                    rows.stream().mapToInt(other -> other[at].length()).max().orElse(0);
-            line.append(row[column]).append(" ".repeat(width - row[column].length() + 2));
-        }
-        return line.toString().stripTrailing() + "\n";
     }
 
     private static String belongings(String node, JsonNode all) {

@@ -1,5 +1,6 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
@@ -105,11 +106,13 @@ final class PluginsCommand {
             console.print(" Configured: E = explicitly enabled; e = implicitly enabled\n | Status: * = running on "
                     + node + "\n |/\n");
         }
-        int width =
-                plugins.stream().mapToInt(plugin -> name(plugin).length()).max().orElse(0);
-        for (JsonNode plugin : plugins) {
-            console.print(minimal ? name(plugin) + "\n" : verbose ? described(plugin) : line(plugin, width));
-        }
+        if (minimal || verbose) {
+ plugins.forEach(plugin -> console.print(minimal ? name(plugin) + "\n" : described(plugin)));
+} else {
+ Table table = new Table(" ");
+ plugins.forEach(plugin -> table.add("[E*]", name(plugin), version(plugin)));
+ console.print(table.text());
+}
         return ExitCodes.OK;
     }
 
@@ -228,12 +231,6 @@ final class PluginsCommand {
 
     private static String version(JsonNode plugin) {
         return plugin.path("version").asText();
-    }
-
-    private static String line(JsonNode plugin, int width) {
-        return ("[E*] " + name(plugin) + " ".repeat(width - name(plugin).length()) + " " + version(plugin))
-                        .stripTrailing()
-                + "\n";
     }
 
     private static String described(JsonNode plugin) {

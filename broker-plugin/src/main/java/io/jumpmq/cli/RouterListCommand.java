@@ -1,5 +1,6 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
@@ -7,11 +8,9 @@ import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,14 +47,14 @@ public final class RouterListCommand implements Callable<Integer> {
         if (routers.isEmpty()) {
             return "There are no routers. Start one with 'jumpmq router --join HOST:PORT'.\n";
         }
-        List<String[]> rows = new ArrayList<>();
-        rows.add(FIELDS.stream().map(field -> field.toUpperCase(Locale.ROOT)).toArray(String[]::new));
+        Table table = new Table();
+        table.add(FIELDS.stream().map(field -> field.toUpperCase(Locale.ROOT)).toList());
         for (JsonNode router : routers) {
-            rows.add(FIELDS.stream()
+            table.add(FIELDS.stream()
                     .map(field -> router.path(field).asText())
                     .map(text -> text.isEmpty() ? "-" : text)
-                    .toArray(String[]::new));
+                    .toList());
         }
-        return rows.stream().map(row -> ClusterCommands.line(row, rows)).collect(Collectors.joining());
+        return table.text();
     }
 }

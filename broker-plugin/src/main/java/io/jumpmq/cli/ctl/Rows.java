@@ -1,5 +1,6 @@
 package io.jumpmq.cli.ctl;
 
+import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -42,13 +43,14 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
     }
 
     private String aligned(boolean headers) {
-        int[] widths = widths();
-        Stream<List<String>> titles = headers && !rows.isEmpty() ? Stream.of(columns) : Stream.empty();
-        return Stream.concat(
-                        titles,
-                        rows.stream().map(row -> row.stream().map(Rows::cell).toList()))
-                .map(cells -> padded(widths, cells, "  ").stripTrailing() + "\n")
-                .collect(Collectors.joining());
+        return cells(new Table(), List.of()).lines().stream().skip(headers && !rows.isEmpty() ? 0 : 1).collect(Collectors.joining());
+}
+
+/** Adds the headings and the rows to a table, each followed by the cells {@code end}. */
+private Table cells(Table table, List<String> end) {
+ Stream.concat(Stream.of(columns.stream()), rows.stream().map(row -> row.stream().map(Rows::cell)))
+   .forEach(cells -> table.add(Stream.concat(cells, end.stream()).toList()));
+ return table;
     }
 
     /** The tab-separated format, for scripts. */
@@ -108,48 +110,14 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
         return documents.isEmpty() ? "[]\n" : "[\n" + String.join("\n,", documents) + "\n]\n";
     }
 
-    private int[] widths() {
-        int[] widths = new int[columns.size()];
-        for (int i = 0; i < widths.length; i++) {
-            int column = i;
-            widths[i] = Math.max(
-                    columns.get(i).length(),
-                    rows.stream()
-                            .mapToInt(row -> cell(row.get(column)).length())
-                            .max()
-                            .orElse(0));
-        }
-        return widths;
-    }
-
     /** The human-readable format, with a frame. */
     String framed() {
-        int[] widths = widths();
-        StringBuilder text = new StringBuilder(rule(widths, "┌", "┬", "┐")).append(line(widths, columns));
-        for (List<JsonNode> row : rows) {
-            text.append(rule(widths, "├", "┼", "┤"))
-                    .append(line(widths, row.stream().map(Rows::cell).toList()));
-        }
-        return text.append(rule(widths, "└", "┴", "┘")).toString();
-    }
+        Table table = cells(new Table(" │ "), List.of("")); // The separator before the empty cell closes the frame.
+return table.lines().stream().map(line -> "│ " + line).collect(Collectors.joining(rule(table, "├", "┼", "┤"), rule(table, "┌", "┬", "┐"), rule(table, "└", "┴", "┘")));
+}
 
-    private static String rule(int[] widths, String left, String between, String right) {
-        List<String> parts = new ArrayList<>();
-        for (int width : widths) {
-            parts.add("─".repeat(width + 2));
-        }
-        return left + String.join(between, parts) + right + "\n";
-    }
-
-    private static String line(int[] widths, List<String> fields) {
-        return "│ " + padded(widths, fields, " │ ") + " │\n";
-    }
-
-    private static String padded(int[] widths, List<String> fields, String separator) {
-        return IntStream.range(0, widths.length)
-                .mapToObj(i ->
-                        fields.get(i) + " ".repeat(widths[i] - fields.get(i).length()))
-                .collect(Collectors.joining(separator));
+private String rule(Table table, String left, String between, String right) {
+ return IntStream.range(0, columns.size()).mapToObj(column -> "─".repeat(table.width(column) + 2)).collect(Collectors.joining(between, left, right + "\n"));
     }
 
     /** A value as rabbitmqctl prints it: a table as {@code [{"key",value}]}, a list of names as {@code [a, b]}. */

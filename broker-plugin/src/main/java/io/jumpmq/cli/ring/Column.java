@@ -1,5 +1,6 @@
 package io.jumpmq.cli.ring;
 
+import io.jumpmq.cli.common.Table;
 import static io.jumpmq.cli.ring.RingReport.percent;
 import static io.jumpmq.cli.ring.RingReport.printable;
 
@@ -7,9 +8,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
-/** A column of an aligned table that has a row for each JSON document or record. */
+/** A column of a {@link Table} that has a row for each JSON document or record. */
 record Column<T>(String title, boolean isNumeric, Function<T, String> cell) {
     static final String NONE = "-";
 
@@ -30,23 +30,14 @@ record Column<T>(String title, boolean isNumeric, Function<T, String> cell) {
 
     @SafeVarargs
     static <T> String table(Iterable<T> rows, Column<T>... columns) {
-        List<StringBuilder> lines = new ArrayList<>();
-        for (Column<T> column : columns) {
-            List<String> cells = new ArrayList<>(List.of(column.title));
-            rows.forEach(row -> cells.add(column.cell.apply(row)));
-            int width = cells.stream().mapToInt(String::length).max().orElseThrow();
-            for (int i = 0; i < cells.size(); i++) {
-                if (i == lines.size()) {
-                    lines.add(new StringBuilder());
-                }
-                String padding = " ".repeat(width - cells.get(i).length());
-                lines.get(i)
-                        .append(column.isNumeric ? padding + cells.get(i) : cells.get(i) + padding)
-                        .append("  ");
-            }
-        }
-        return lines.stream()
-                .map(line -> line.toString().stripTrailing() + "\n")
-                .collect(Collectors.joining());
+        Table table = new Table();
+List<Column<T>> all = new ArrayList<>();
+for (Column<T> column : columns) {
+ if (column.isNumeric) { table.alignRight(all.size()); }
+ all.add(column);
+}
+table.add(all.stream().map(Column::title).toList());
+rows.forEach(row -> table.add(all.stream().map(column -> column.cell.apply(row)).toList()));
+return table.text();
     }
 }

@@ -1,5 +1,7 @@
 package io.jumpmq.cli.ring;
 
+import java.util.Iterator;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
@@ -52,22 +54,18 @@ final class RingHistoryCommand implements Callable<Integer> {
             return ExitCodes.OK;
         }
         List<HistoryEntry> history = ring.history();
-        int width = history.stream().mapToInt(entry -> user(entry).length()).reduce(MIN_USER_WIDTH, Math::max);
-        console.print("time                  epoch  buckets   moved  " + padded("by", width) + "  changes\n");
+        Table table = new Table().widen(1, MIN_USER_WIDTH).add("time                  epoch  buckets   moved", "by", "changes");
         for (HistoryEntry entry : history) {
             List<String> changes = entry.changes().stream()
                     .map(change ->
                             change.name().destination() + " " + change.weightBefore() + " → " + change.weightAfter())
                     .toList();
-            console.print(String.format(
-                    Locale.ROOT,
-                    "%s  %6d  %7d  %5.1f%%  %s  %s%n",
-                    time(entry.at()),
-                    entry.epoch(),
-                    entry.bucketCount(),
-                    100 * entry.moved(),
-                    padded(user(entry), width),
-                    RingReport.printable(String.join(", ", changes))));
+            table.add(String.format(Locale.ROOT, "%s  %6d  %7d  %5.1f%%", time(entry.at()), entry.epoch(), entry.bucketCount(), 100 * entry.moved()), user(entry), RingReport.printable(String.join(", ", changes)));
+}
+Iterator<String> lines = table.lines().iterator();
+console.print(lines.next());
+for (HistoryEntry entry : history) {
+console.print(lines.next());
             OrderLoss lost = entry.lostOrder();
             if (lost != null) {
                 console.print(
@@ -79,10 +77,6 @@ final class RingHistoryCommand implements Callable<Integer> {
 
     private static String user(HistoryEntry entry) {
         return entry.user().isEmpty() ? "(the broker)" : RingReport.printable(entry.user());
-    }
-
-    private static String padded(String text, int width) {
-        return text + " ".repeat(width - text.length());
     }
 
     /** Formats milliseconds since 1970 as local time. */
