@@ -1,5 +1,6 @@
 package io.jumpmq.cli.ring;
 
+import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.InertWriter;
@@ -37,6 +38,7 @@ public final class RingReport {
     private static final int LONGEST_LABEL = 40;
     static final String PINNED_AFTERWARDS = "Pinned afterwards";
     static final String NO_DESTINATION = "(none)";
+    private static final int MIN_NAME_WIDTH = "destination".length();
 
     private RingReport() {}
 
@@ -44,17 +46,10 @@ public final class RingReport {
         RingState<String> state = ring.state();
         StringBuilder text = new StringBuilder(head(title, state)).append(health.banner());
         Map<String, Integer> weights = state.weights();
-        int width = nameWidth(weights.keySet());
         int max = weights.values().stream().mapToInt(Integer::intValue).max().orElse(1);
-        if (!weights.isEmpty()) {
-            text.append(String.format(Locale.ROOT, "%n%s  weight    share%n", padded("destination", width)));
-        }
-        weights.forEach((name, weight) -> text.append(padded(name, width))
-                .append(String.format(
-                        Locale.ROOT, "  %6d  %6s  ", weight, percent((double) weight / state.bucketCount())))
-                .append(bar((double) weight / max))
-                .append(health.mark(name))
-                .append('\n'));
+        Table table = new Table().add("destination", "weight    share");
+weights.forEach((name, weight) -> table.add(cell(name), String.format(Locale.ROOT, "%6d  %6s  ", weight, percent((double) weight / state.bucketCount())) + bar((double) weight / max) + health.mark(name)));
+text.append(weights.isEmpty() ? "" : "\n" + table.text());
         return text.append(pins("Pinned", ring.pins())).append(health.table()).toString();
     }
 
@@ -78,25 +73,16 @@ public final class RingReport {
      * A table of each destination's expected share, and its observed shares of the messages and of the sampled keys.
      */
     private static String observed(StatusDocument ring) {
-        int width = nameWidth(ring.destinations().stream()
-                .map(one -> shownDestination(one.name()))
-                .toList());
-        StringBuilder text = new StringBuilder(String.format(
-                Locale.ROOT,
-                "%n%s  expected  messages since epoch  keys in the sample%n",
-                padded("destination", width)));
+        Table table = new Table().add("destination", "expected  messages since epoch  keys in the sample");
         for (StatusDocument.Destination one : ring.destinations()) {
-            text.append(padded(shownDestination(one.name()), width))
-                    .append(String.format(
+            table.add(cell(shownDestination(one.name())), String.format(
                             Locale.ROOT,
-                            "  %8s  %11d  %7s  %8d  %8s%n",
+                            "%8s  %11d  %7s  %8d  %8s",
                             percent(one.share()),
                             one.routed(),
                             optionalPercent(one.routedShare()),
                             one.sampledKeys(),
-                            optionalPercent(one.sampledShare())));
-        }
-        return text.toString();
+                            optionalPercent(one.sampledShare()))); } return "\n" + table.text();
     }
 
     /** Describes the messages that the nodes have routed. */
@@ -335,26 +321,21 @@ public final class RingReport {
         Map<String, Integer> is = after.weights();
         Set<String> names = new LinkedHashSet<>(was.keySet());
         names.addAll(is.keySet());
-        int width = nameWidth(names);
         double max = 0;
         for (String name : names) {
             max = Math.max(max, Math.max(share(was, name, before), share(is, name, after)));
         }
-        StringBuilder text = new StringBuilder(
-                String.format(Locale.ROOT, "%s  weight           share%n", padded("destination", width)));
+        Table table = new Table().add("destination", "weight           share");
         for (String name : names) {
             double then = share(is, name, after);
-            text.append(padded(name, width))
-                    .append(String.format(
+            table.add(cell(name), String.format(
                             Locale.ROOT,
-                            "  %5d → %-5d  %6s → %-6s  %s%n",
+                            "%5d → %-5d  %6s → %-6s  %s",
                             was.getOrDefault(name, 0),
                             is.getOrDefault(name, 0),
                             percent(share(was, name, before)),
                             percent(then),
-                            bar(then / max)));
-        }
-        return text.toString();
+                            bar(then / max))); } return table.text();
     }
 
     private static String movement(RingChange<String> change, MovedTraffic traffic) {
@@ -393,48 +374,31 @@ public final class RingReport {
     private static String matrix(List<Movement.Flow<String>> flows, Set<String> from, Set<String> to) {
         Map<List<String>, Double> shares = new LinkedHashMap<>();
         flows.forEach(flow -> shares.put(List.of(name(flow.from()), name(flow.to())), flow.share()));
-        int width = Math.max(nameWidth(from), "from \\ to".length());
-        StringBuilder text = new StringBuilder(padded("from \\ to", width));
-        List<Integer> widths = new ArrayList<>();
-        for (String target : to) {
-            int columnWidth = Math.max(7, cell(target).length());
-            widths.add(columnWidth);
-            text.append("  ")
-                    .append(" ".repeat(columnWidth - cell(target).length()))
-                    .append(cell(target));
-        }
-        text.append('\n');
-        for (String source : from) {
-            text.append(padded(source, width));
-            int column = 0;
-            for (String target : to) {
-                Double share = shares.get(List.of(source, target));
-                String cell = share == null ? "·" : percent(share);
-                text.append("  ")
-                        .append(" ".repeat(widths.get(column++) - cell.length()))
-                        .append(cell);
-            }
-            text.append('\n');
-        }
-        return text.toString();
+        Table table = new Table().widen(0, MIN_NAME_WIDTH);
+List<String> heading = new ArrayList<>(List.of("from \\ to"));
+for (String target : to) {
+ table.alignRight(heading.size()).widen(heading.size(), 7);
+ heading.add(cell(target));
+}
+table.add(heading);
+for (String source : from) {
+ List<String> row = new ArrayList<>(List.of(cell(source)));
+ for (String target : to) {
+  Double share = shares.get(List.of(source, target));
+  row.add(share == null ? "·" : percent(share));
+ }
+ table.add(row);
+}
+return table.text();
     }
 
-    private static String list(List<Movement.Flow<String>> flows) {
-        StringBuilder text = new StringBuilder();
-        double max = flows.get(0).share();
+    private static String list(List<Movement.Flow<String>> flows) { double max = flows.get(0).share();
         List<Movement.Flow<String>> shown = flows.subList(0, Math.min(flows.size(), MAX_FLOWS));
-        Set<String> sources = new LinkedHashSet<>();
-        Set<String> targets = new LinkedHashSet<>();
-        shown.forEach(flow -> {
-            sources.add(name(flow.from()));
-            targets.add(name(flow.to()));
-        });
-        for (Movement.Flow<String> flow : shown) {
-            text.append(padded(name(flow.from()), nameWidth(sources)))
-                    .append(" → ")
-                    .append(padded(name(flow.to()), nameWidth(targets)))
-                    .append(String.format(Locale.ROOT, "  %7s  %s%n", percent(flow.share()), bar(flow.share() / max)));
-        }
+        Table table = new Table(" ").widen(0, MIN_NAME_WIDTH).widen(2, MIN_NAME_WIDTH);
+for (Movement.Flow<String> flow : shown) {
+ table.add(cell(name(flow.from())), "→", cell(name(flow.to())), String.format(Locale.ROOT, " %7s  %s", percent(flow.share()), bar(flow.share() / max)));
+}
+StringBuilder text = new StringBuilder(table.text());
         if (flows.size() > shown.size()) {
             text.append("and ")
                     .append(flows.size() - shown.size())
@@ -459,20 +423,15 @@ public final class RingReport {
     }
 
     public static int nameWidth(Iterable<String> names) {
-        int width = "destination".length();
+        int width = MIN_NAME_WIDTH;
         for (String name : names) {
             width = Math.max(width, cell(name).length());
         }
         return width;
     }
 
-    /** Pads a destination's name without shortening it, because names often differ in only one character. */
-    public static String padded(String name, int width) {
-        String shown = cell(name);
-        return shown + " ".repeat(Math.max(0, width - shown.length()));
-    }
-
-    private static String cell(String destination) {
+    /** A destination's name as a table shows it. */
+public static String cell(String destination) {
         return printable(RingFile.shown(destination));
     }
 

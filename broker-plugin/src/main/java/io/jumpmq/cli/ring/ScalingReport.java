@@ -1,8 +1,8 @@
 package io.jumpmq.cli.ring;
 
+import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.jumpmq.management.api.rings.document.Scaling;
-import java.util.Locale;
 
 /**
  * What {@code --minimal} has made of the wanted weights, as text and as a part of a command's JSON.
@@ -12,16 +12,11 @@ import java.util.Locale;
  */
 record ScalingReport(@JsonUnwrapped Scaling scaling, boolean relative, boolean repeated) {
     String text() {
-        int width = RingReport.nameWidth(
-                scaling.weights().stream().map(one -> RingFile.name(one.name())).toList());
-        StringBuilder text = new StringBuilder("\nWeights with --minimal\n")
-                .append(RingReport.padded("destination", width))
-                .append("  wanted  scaled\n");
-        for (Scaling.Weight one : scaling.weights()) {
-            text.append(RingReport.padded(RingFile.name(one.name()), width))
-                    .append(String.format(Locale.ROOT, "  %6d  %6d\n", one.wanted(), one.weight()));
-        }
-        return text + rounding(scaling.roundingError()) + repetition() + MovedTraffic.warningLines(scaling.warnings());
+        Table table = new Table().alignRight(1).alignRight(2).add("destination", "wanted", "scaled");
+for (Scaling.Weight one : scaling.weights()) {
+ table.add(RingReport.cell(RingFile.name(one.name())), String.valueOf(one.wanted()), String.valueOf(one.weight()));
+}
+return "\nWeights with --minimal\n" + table.text() + rounding(scaling.roundingError()) + repetition() + MovedTraffic.warningLines(scaling.warnings());
     }
 
     private static String rounding(double error) {

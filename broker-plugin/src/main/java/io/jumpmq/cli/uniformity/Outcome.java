@@ -97,7 +97,7 @@ record Outcome(
                 String.format(
                         Locale.ROOT,
                         "destination %s gets %.3f times its share of the %s (%s)",
-                        RingReport.padded(busiest.name(), 0),
+                        RingReport.cell(busiest.name()),
                         busiest.load(),
                         unit,
                         limit));

@@ -1,5 +1,6 @@
 package io.jumpmq.cli.uniformity;
 
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.ring.RingReport;
 import io.jumpmq.management.api.rings.document.Load;
@@ -22,23 +23,19 @@ final class UniformityReport {
     private UniformityReport() {}
 
     static String text(Outcome result) {
-        StringBuilder text = new StringBuilder();
-        int width = RingReport.nameWidth(
-                result.destinations().stream().map(Uniformity.Destination::name).toList());
         double max = longestBar(result);
-        text.append(RingReport.padded("destination", width)).append("    observed      expected      off\n");
+        Table table = new Table().add("destination", "  observed      expected      off");
         int rows = Math.min(result.destinations().size(), MAX_ROWS);
         for (Uniformity.Destination destination : result.destinations().subList(0, rows)) {
-            text.append(RingReport.padded(destination.name(), width))
-                    .append(format(
-                            "  %10d  %12.1f %+7.2f%%  %s%n",
+            table.add(RingReport.cell(destination.name()), format(
+                            "%10d  %12.1f %+7.2f%%  %s",
                             destination.observed(),
                             destination.expected(),
                             100 * (destination.load() - 1),
                             RingReport.bar(destination.observed() / max)));
         }
-        if (result.destinations().size() > rows) {
-            text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
+        StringBuilder text = new StringBuilder(table.text());
+if (result.destinations().size() > rows) { text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
         }
         Uniformity test = result.test();
         text.append(test == null ? format("%nmessages      %,d%n", result.total()) : statistics(test));
@@ -46,7 +43,7 @@ final class UniformityReport {
         for (Outcome.HotKey hot : result.hotKeys()) {
             text.append(format(
                     "hot key       %s: %.1f%% of all messages, to %s%n",
-                    RingReport.label(hot.key()), 100 * hot.share(), RingReport.padded(hot.destination(), 0)));
+                    RingReport.label(hot.key()), 100 * hot.share(), RingReport.cell(hot.destination())));
         }
         result.checks().forEach(check -> text.append("verdict       " + check.verdict() + "\n"));
         result.loadWarning().ifPresent(warning -> text.append("WARNING       " + warning + "\n"));
@@ -186,7 +183,7 @@ final class UniformityReport {
                     Math.abs(destination.observed() - destination.expected()) / Math.sqrt(destination.expected());
             lines.add(format(
                     "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>",
-                    left - 8, y + 14, escaped(RingReport.padded(destination.name(), 0))));
+                    left - 8, y + 14, escaped(RingReport.cell(destination.name()))));
             lines.add(format(
                     "<rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" rx=\"2\"/>",
                     (isUneven && deviation > 4) || result.isOverloaded(destination) ? "off" : "bar",
