@@ -1,5 +1,7 @@
 package io.jumpmq.app;
 
+import static io.jumpmq.text.Amounts.counted;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -94,9 +96,5 @@ final class ConfigCommand implements Callable<Integer> {
 
     private void print(String kind, Collection<String> lines) {
         lines.forEach(line -> console.print(kind + ": " + TextFile.visible(line.replace('\n', ' ')) + "\n"));
-    }
-
-    private static String counted(int count, String noun) {
-        return count + " " + noun + (count == 1 ? "" : "s");
     }
 }

@@ -1,11 +1,11 @@
 package io.jumpmq.cli;
 
-import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
@@ -186,14 +186,14 @@ final class ClusterCommands {
         for (JsonNode node : status.path("nodes")) {
             String name = node.path("name").asText();
             table.add(
-                name,
-                node.path("role").asText(),
-                node.path("reachable").asBoolean() ? "up" : "unreachable",
-                node.path("applied_index").isNull()
-                        ? "?"
-                        : node.path("applied_index").asText(),
-                node.path("address").asText(),
-                node.path("version").asText());
+                    name,
+                    node.path("role").asText(),
+                    node.path("reachable").asBoolean() ? "up" : "unreachable",
+                    node.path("applied_index").isNull()
+                            ? "?"
+                            : node.path("applied_index").asText(),
+                    node.path("address").asText(),
+                    node.path("version").asText());
             node.path("alarms").forEach(alarm -> alarms.add(name + ": " + alarm.asText()));
         }
         StringBuilder text = new StringBuilder("Cluster ")

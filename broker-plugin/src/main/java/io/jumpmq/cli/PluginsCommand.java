@@ -1,11 +1,11 @@
 package io.jumpmq.cli;
 
-import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
@@ -107,12 +107,12 @@ final class PluginsCommand {
                     + node + "\n |/\n");
         }
         if (minimal || verbose) {
- plugins.forEach(plugin -> console.print(minimal ? name(plugin) + "\n" : described(plugin)));
-} else {
- Table table = new Table(" ");
- plugins.forEach(plugin -> table.add("[E*]", name(plugin), version(plugin)));
- console.print(table.text());
-}
+            plugins.forEach(plugin -> console.print(minimal ? name(plugin) + "\n" : described(plugin)));
+        } else {
+            Table table = new Table(" ");
+            plugins.forEach(plugin -> table.add("[E*]", name(plugin), version(plugin)));
+            console.print(table.text());
+        }
         return ExitCodes.OK;
     }
 

@@ -1,11 +1,11 @@
 package io.jumpmq.cli;
 
-import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import java.util.List;

@@ -7,11 +7,11 @@ import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.store.repair.RecoveryPlan;
 import io.jumpmq.store.repair.StoreInspection;
 import io.jumpmq.store.repair.StoreInspection.Finding;
+import io.jumpmq.text.Amounts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -121,8 +121,7 @@ final class StoreRecoverCommand implements Callable<Integer> {
                         ? directory + " has already left its cluster, or has not finished joining it.\n"
                         : directory + " has the cluster's definitions up to change " + plan.appliedIndex() + ".\n");
         for (RecoveryPlan.Queue queue : plan.queues()) {
-            String kept = String.format(
-                    Locale.ROOT, "keeps %,d message%s", queue.messages(), queue.messages() == 1 ? "" : "s");
+            String kept = "keeps " + Amounts.counted(queue.messages(), "message");
             console.print("  queue '" + queue.name() + "' in vhost '" + queue.vhost() + "' "
                     + switch (queue.part()) {
                         case COMPLETE -> kept;

@@ -2,6 +2,7 @@ package io.jumpmq.app.plugins;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.text.Amounts;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +32,7 @@ public final class MissingPlugins {
                 "No plugin provides the exchange type '{}', used by {}: {}{}. Such exchanges keep their bindings and"
                         + " state, but route nothing. Install the plugin in {} and restart, or delete them.",
                 type,
-                exchanges.size() == 1 ? "1 exchange" : exchanges.size() + " exchanges",
+                Amounts.counted(exchanges.size(), "exchange"),
                 exchanges.stream().limit(SHOWN).map(ExchangeRecord::toString).collect(Collectors.joining(", ")),
                 exchanges.size() > SHOWN ? ", …" : "",
                 pluginsDirectory == null ? "the plugins directory" : pluginsDirectory.toAbsolutePath()));

@@ -1,6 +1,7 @@
 package io.jumpmq.app.watchdog;
 
 import io.jumpmq.metrics.LongestTurns;
+import io.jumpmq.text.Amounts;
 import io.jumpmq.watch.WatchedThread;
 import java.util.HashMap;
 import java.util.List;
@@ -54,7 +55,8 @@ final class StuckThreads {
             Throwable stack = new Throwable("the stack of thread " + thread.getName());
             stack.setStackTrace(thread.getStackTrace());
             log.accept(
-                    "The " + timer.watched().name() + " has finished no turn for " + timer.turnMillis() / 1_000 + " s"
+                    "The " + timer.watched().name() + " has finished no turn for "
+                            + Amounts.wholeSeconds(timer.turnMillis())
                             + (serving.isEmpty() ? "" : ", while it serves " + serving),
                     stack);
         }

@@ -8,6 +8,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.QueuesCommand.Entry;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -195,7 +196,7 @@ final class KeyVerbs {
     }
 
     static String seconds(JsonNode millis) {
-        return millis.isNumber() ? millis.asLong() / 1000 + " s" : "";
+        return millis.isNumber() ? Amounts.wholeSeconds(millis.asLong()) : "";
     }
 
     private static void peek(QueuesCommand command, List<String> arguments) {
@@ -330,9 +331,9 @@ final class KeyVerbs {
 
     static String waitingDeadLetters(QueuesCommand command, int count) {
         return command.line(
-                "The queue still holds %,d dead letter%s for a target that is missing, full, down or slow."
+                "The queue still holds %s for a target that is missing, full, down or slow."
                         + " Check the dead-letter exchange and its queues.\n",
-                count, count == 1 ? "" : "s");
+                Amounts.counted(count, "dead letter"));
     }
 
     private static void confirmDrop(Console console) {

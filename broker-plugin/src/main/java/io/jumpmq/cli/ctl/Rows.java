@@ -1,11 +1,11 @@
 package io.jumpmq.cli.ctl;
 
-import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.jumpmq.cli.common.OutputOptions.Style;
+import io.jumpmq.cli.common.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,14 +43,18 @@ record Rows(List<String> columns, List<List<JsonNode>> rows) {
     }
 
     private String aligned(boolean headers) {
-        return cells(new Table(), List.of()).lines().stream().skip(headers && !rows.isEmpty() ? 0 : 1).collect(Collectors.joining());
-}
+        return cells(new Table(), List.of()).lines().stream()
+                .skip(headers && !rows.isEmpty() ? 0 : 1)
+                .collect(Collectors.joining());
+    }
 
-/** Adds the headings and the rows to a table, each followed by the cells {@code end}. */
-private Table cells(Table table, List<String> end) {
- Stream.concat(Stream.of(columns.stream()), rows.stream().map(row -> row.stream().map(Rows::cell)))
-   .forEach(cells -> table.add(Stream.concat(cells, end.stream()).toList()));
- return table;
+    /** Adds the headings and the rows to a table, each followed by the cells {@code end}. */
+    private Table cells(Table table, List<String> end) {
+        Stream.concat(
+                        Stream.of(columns.stream()),
+                        rows.stream().map(row -> row.stream().map(Rows::cell)))
+                .forEach(cells -> table.add(Stream.concat(cells, end.stream()).toList()));
+        return table;
     }
 
     /** The tab-separated format, for scripts. */
@@ -113,11 +117,16 @@ private Table cells(Table table, List<String> end) {
     /** The human-readable format, with a frame. */
     String framed() {
         Table table = cells(new Table(" │ "), List.of("")); // The separator before the empty cell closes the frame.
-return table.lines().stream().map(line -> "│ " + line).collect(Collectors.joining(rule(table, "├", "┼", "┤"), rule(table, "┌", "┬", "┐"), rule(table, "└", "┴", "┘")));
-}
+        return table.lines().stream()
+                .map(line -> "│ " + line)
+                .collect(Collectors.joining(
+                        rule(table, "├", "┼", "┤"), rule(table, "┌", "┬", "┐"), rule(table, "└", "┴", "┘")));
+    }
 
-private String rule(Table table, String left, String between, String right) {
- return IntStream.range(0, columns.size()).mapToObj(column -> "─".repeat(table.width(column) + 2)).collect(Collectors.joining(between, left, right + "\n"));
+    private String rule(Table table, String left, String between, String right) {
+        return IntStream.range(0, columns.size())
+                .mapToObj(column -> "─".repeat(table.width(column) + 2))
+                .collect(Collectors.joining(between, left, right + "\n"));
     }
 
     /** A value as rabbitmqctl prints it: a table as {@code [{"key",value}]}, a list of names as {@code [a, b]}. */

@@ -1,8 +1,8 @@
 package io.jumpmq.cli.demo;
 
-import static io.jumpmq.cli.demo.SideBySide.count;
 import static io.jumpmq.cli.demo.SideBySide.nowMillis;
-import static io.jumpmq.cli.demo.SideBySide.seconds;
+import static io.jumpmq.text.Amounts.count;
+import static io.jumpmq.text.Amounts.seconds;
 
 import com.rabbitmq.client.Connection;
 import io.jumpmq.cli.demo.TroubledFleet.Reading;

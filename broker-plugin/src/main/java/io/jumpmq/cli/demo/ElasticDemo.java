@@ -2,6 +2,7 @@ package io.jumpmq.cli.demo;
 
 import com.rabbitmq.client.Connection;
 import io.jumpmq.ring.Assignment;
+import io.jumpmq.text.Amounts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -139,8 +140,8 @@ final class ElasticDemo {
                 ROW,
                 step.title(),
                 consumers,
-                percent(moved),
-                percent(predicted),
+                Amounts.spacedPercent(moved),
+                Amounts.spacedPercent(predicted),
                 keys(outOfOrder),
                 keys(plainOutOfOrder)));
         Map<String, Object> result = new LinkedHashMap<>();
@@ -151,10 +152,6 @@ final class ElasticDemo {
         result.put("keys_out_of_order", outOfOrder);
         result.put("plain_queue_keys_out_of_order", plainOutOfOrder);
         results.add(result);
-    }
-
-    private static String percent(double share) {
-        return String.format(Locale.ROOT, "%.1f %%", 100 * share);
     }
 
     private static String keys(int count) {

@@ -1,6 +1,5 @@
 package io.jumpmq.cli.demo;
 
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -13,14 +12,6 @@ record SideBySide(Consumer<String> say) {
 
     void resultRow(String subject, String left, String right) {
         say.accept(String.format("  %-32s %8s %14s%n", subject, left, right));
-    }
-
-    static String count(int count) {
-        return String.format(Locale.ROOT, "%,d", count);
-    }
-
-    static String seconds(long millis) {
-        return String.format(Locale.ROOT, "%.1f s", millis / 1_000.0);
     }
 
     static long nowMillis() {

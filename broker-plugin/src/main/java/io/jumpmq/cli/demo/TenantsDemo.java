@@ -2,9 +2,9 @@ package io.jumpmq.cli.demo;
 
 import static io.jumpmq.cli.demo.FloodedFleet.CONSUMERS;
 import static io.jumpmq.cli.demo.FloodedFleet.SMALL_TENANTS;
-import static io.jumpmq.cli.demo.SideBySide.count;
 import static io.jumpmq.cli.demo.SideBySide.nowMillis;
-import static io.jumpmq.cli.demo.SideBySide.seconds;
+import static io.jumpmq.text.Amounts.count;
+import static io.jumpmq.text.Amounts.seconds;
 
 import com.rabbitmq.client.Connection;
 import io.jumpmq.cli.demo.FloodedFleet.Reading;

@@ -1,10 +1,10 @@
 package io.jumpmq.cli.ring;
 
-import io.jumpmq.cli.common.Table;
-import static io.jumpmq.cli.ring.RingReport.percent;
 import static io.jumpmq.cli.ring.RingReport.printable;
+import static io.jumpmq.text.Amounts.percent;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.cli.common.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -31,13 +31,16 @@ record Column<T>(String title, boolean isNumeric, Function<T, String> cell) {
     @SafeVarargs
     static <T> String table(Iterable<T> rows, Column<T>... columns) {
         Table table = new Table();
-List<Column<T>> all = new ArrayList<>();
-for (Column<T> column : columns) {
- if (column.isNumeric) { table.alignRight(all.size()); }
- all.add(column);
-}
-table.add(all.stream().map(Column::title).toList());
-rows.forEach(row -> table.add(all.stream().map(column -> column.cell.apply(row)).toList()));
-return table.text();
+        List<Column<T>> all = new ArrayList<>();
+        for (Column<T> column : columns) {
+            if (column.isNumeric) {
+                table.alignRight(all.size());
+            }
+            all.add(column);
+        }
+        table.add(all.stream().map(Column::title).toList());
+        rows.forEach(row ->
+                table.add(all.stream().map(column -> column.cell.apply(row)).toList()));
+        return table.text();
     }
 }

@@ -13,6 +13,7 @@ import io.jumpmq.management.api.rings.document.DrainProgress;
 import io.jumpmq.management.api.rings.document.HistoryEntry;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
+import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -179,7 +180,7 @@ final class DrainWait {
 
     private static String listed(List<String> queues) {
         int shown = Math.min(NAMES_SHOWN, queues.size());
-        return (queues.size() == 1 ? "queue " : "queues ")
+        return Amounts.plural(queues.size(), "queue") + " "
                 + String.join(", ", queues.subList(0, shown))
                 + (shown < queues.size() ? " and " + (queues.size() - shown) + " more" : "");
     }

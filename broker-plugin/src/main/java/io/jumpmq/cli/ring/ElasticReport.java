@@ -5,10 +5,11 @@ import static io.jumpmq.cli.ring.Column.name;
 import static io.jumpmq.cli.ring.Column.number;
 import static io.jumpmq.cli.ring.Column.share;
 import static io.jumpmq.cli.ring.Column.table;
-import static io.jumpmq.cli.ring.RingReport.percent;
 import static io.jumpmq.cli.ring.RingReport.printable;
+import static io.jumpmq.text.Amounts.percent;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
@@ -57,7 +58,8 @@ final class ElasticReport {
                     .collect(Collectors.joining(" ", "\nOperator weights: ", "\n")));
         }
         if (!queue.path("hand_overs").isEmpty()) {
-            text.append("\nBuckets that wait for a hand-over: " + count(queue.path("buckets_waiting")) + "\n")
+            text.append("\nBuckets that wait for a hand-over: "
+                            + Amounts.count(queue.path("buckets_waiting").asLong()) + "\n")
                     .append(table(
                             queue.path("hand_overs"),
                             number("bucket", "bucket"),
@@ -74,7 +76,8 @@ final class ElasticReport {
                             number("ready", "messages_ready")));
         }
         if (queue.path("messages_without_key").asLong() > 0) {
-            text.append("\nMessages without a key: " + count(queue.path("messages_without_key")) + "\n");
+            text.append("\nMessages without a key: "
+                    + Amounts.count(queue.path("messages_without_key").asLong()) + "\n");
         }
         return text.toString();
     }
@@ -181,7 +184,7 @@ final class ElasticReport {
                 bars(members, "share_after"));
         StringBuilder text = new StringBuilder(members.isEmpty() ? "" : table + "\n");
         text.append(percent(change.path("moved").asDouble()) + " of all keys move, with "
-                + count(change.path("messages_moved")) + " ready messages"
+                + Amounts.count(change.path("messages_moved").asLong()) + " ready messages"
                 + MovedTraffic.of(change).textAfter(" and"));
         for (JsonNode id : change.path("unknown_members")) {
             text.append("'" + printable(id.asText()) + "' is not a member now; its weight applies when it joins.\n");
@@ -194,7 +197,7 @@ final class ElasticReport {
                 title,
                 true,
                 row -> row.path(field).isNumber()
-                        ? String.format(Locale.ROOT, "%.1f s", row.path(field).asLong() / 1000.0)
+                        ? Amounts.seconds(row.path(field).asLong())
                         : NONE);
     }
 
@@ -205,9 +208,5 @@ final class ElasticReport {
                 .orElse(0);
         return new Column<>(
                 "", false, row -> max == 0 ? "" : RingReport.bar(row.path(field).asDouble() / max));
-    }
-
-    private static String count(JsonNode number) {
-        return String.format(Locale.ROOT, "%,d", number.asLong());
     }
 }

@@ -2,7 +2,7 @@ package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.UsageException;
-import java.util.Locale;
+import io.jumpmq.text.Amounts;
 import picocli.CommandLine.Option;
 
 /** Asks the user to confirm a change that moves many keys. */
@@ -34,18 +34,17 @@ final class MoveConsent {
         } else if (traffic.movesDelayedKeys()) {
             return given(
                     console,
-                    String.format(
-                            Locale.ROOT, "Move %.1f %% of all keys, although some may lose their order?", keys * 100));
+                    "Move " + Amounts.spacedPercent(keys) + " of all keys, although some may lose their order?");
         } else if (traffic.movesPausedKeys()) {
             return console.confirms(
-                    String.format(Locale.ROOT, "Move %.1f %% of all keys, and leave these pauses behind?", keys * 100));
+                    "Move " + Amounts.spacedPercent(keys) + " of all keys, and leave these pauses behind?");
         } else if (share * 100 <= askAbove) {
             return true;
         }
-        String question = String.format(Locale.ROOT, "Move %.1f %% of all keys", keys * 100)
+        String question = "Move " + Amounts.spacedPercent(keys) + " of all keys"
                 + (traffic.share().isEmpty()
                         ? "?"
-                        : String.format(Locale.ROOT, ", with about %.1f %% of the messages?", messages * 100));
+                        : ", with about " + Amounts.spacedPercent(messages) + " of the messages?");
         if (!console.interactive()) {
             throw new UsageException(question + " That is more than " + askAbove
                     + " %, and there is no terminal to confirm it; use --yes or raise --ask-above");

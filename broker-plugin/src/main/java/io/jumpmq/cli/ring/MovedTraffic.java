@@ -6,6 +6,7 @@ import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.http.JsonRecords;
 import io.jumpmq.ring.RingChange;
+import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
@@ -108,7 +109,7 @@ final class MovedTraffic {
      * ring's expected wait.
      */
     String text(double keyShare) {
-        return RingReport.percent(keyShare) + " of all keys move" + textAfter(", with");
+        return Amounts.percent(keyShare) + " of all keys move" + textAfter(", with");
     }
 
     /**
@@ -118,8 +119,7 @@ final class MovedTraffic {
      */
     String textAfter(String conjunction) {
         StringBuilder text = new StringBuilder();
-        share().ifPresent(
-                        share -> text.append(conjunction + " about " + RingReport.percent(share) + " of the messages"));
+        share().ifPresent(share -> text.append(conjunction + " about " + Amounts.percent(share) + " of the messages"));
         text.append('\n');
         List<Forecast.HotKey> keys = forecast.movedHotKeys();
         keys.stream().limit(MAX_KEYS).map(MovedTraffic::line).forEach(text::append);
@@ -134,7 +134,7 @@ final class MovedTraffic {
 
     private static String line(Forecast.HotKey key) {
         return "hot key " + name(key.key()) + " ("
-                + RingReport.percent(key.share()) + " of the messages) moves from "
+                + Amounts.percent(key.share()) + " of the messages) moves from "
                 + name(key.from()) + " to " + name(key.to()) + "\n";
     }
 

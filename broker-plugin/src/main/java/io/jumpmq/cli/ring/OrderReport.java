@@ -3,6 +3,7 @@ package io.jumpmq.cli.ring;
 import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.management.api.rings.document.OrderLoss;
 import io.jumpmq.management.api.rings.document.RingOrder;
+import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -33,7 +34,7 @@ final class OrderReport {
                     Locale.ROOT,
                     "WARNING: the ring gave up order after %s, so moved keys may have been processed out of order.%n"
                             + "Epoch %d, at %s: %s.%s%n",
-                    lost.size() == 1 ? "1 change" : lost.size() + " changes",
+                    Amounts.counted(lost.size(), "change"),
                     last.epoch(),
                     RingHistoryCommand.time(last.at()),
                     cause(last),
@@ -129,15 +130,13 @@ final class OrderReport {
     }
 
     private static String messages(@Nullable Long count) {
-        return count == null
-                ? "its messages"
-                : String.format(Locale.ROOT, "%,d message%s", count, count == 1 ? "" : "s");
+        return count == null ? "its messages" : Amounts.counted(count, "message");
     }
 
     private static String timeout(long millis) {
         return millis == 0
                 ? "Waits have no timeout.\n"
-                : String.format(Locale.ROOT, "A wait times out after %,d ms without progress.%n", millis);
+                : "A wait times out after " + Amounts.count(millis) + " ms without progress.\n";
     }
 
     /** Lists the first few of these queues. */

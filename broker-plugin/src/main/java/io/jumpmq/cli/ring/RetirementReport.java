@@ -3,6 +3,7 @@ package io.jumpmq.cli.ring;
 import io.jumpmq.management.api.rings.document.AbandonedQueue;
 import io.jumpmq.management.api.rings.document.RetiringQueue;
 import io.jumpmq.management.api.rings.document.RingOrder;
+import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Locale;
 
@@ -26,11 +27,10 @@ final class RetirementReport {
         for (RingOrder.Stranded one : ring.stranded()) {
             text.append(String.format(
                     Locale.ROOT,
-                    "WARNING: the retired queue %s has %,d message%s and no consumer.%s"
+                    "WARNING: the retired queue %s has %s and no consumer.%s"
                             + " 'jumpmq ring drain --move' empties it.%n",
                     RingReport.printable(one.queue()),
-                    one.messages(),
-                    one.messages() == 1 ? "" : "s",
+                    Amounts.counted(one.messages(), "message"),
                     expiry(one.expiryDeferred())));
         }
         return text.toString();
@@ -42,11 +42,10 @@ final class RetirementReport {
         for (AbandonedQueue one : queues) {
             text.append(String.format(
                     Locale.ROOT,
-                    "WARNING: the queue %s has %,d message%s, and has had no consumer for %,d s.%s"
+                    "WARNING: the queue %s has %s, and has had no consumer for %,d s.%s"
                             + " Start its consumer, or retire it with: %s%n",
                     RingReport.printable(one.queue()),
-                    one.messages(),
-                    one.messages() == 1 ? "" : "s",
+                    Amounts.counted(one.messages(), "message"),
                     one.milliseconds() / 1000,
                     expiry(one.expiryDeferred()),
                     one.command()));
@@ -79,7 +78,7 @@ final class RetirementReport {
         if (otherShare == 0) {
             return "";
         }
-        return "Another " + RingReport.percent(otherShare) + " of all keys move between the remaining queues. "
+        return "Another " + Amounts.percent(otherShare) + " of all keys move between the remaining queues. "
                 + (isOrdered
                         ? "The ring is ordered, so they keep their order too.\n"
                         : "The ring is not ordered (x-ordered), so their newer messages may overtake their older ones.\n");

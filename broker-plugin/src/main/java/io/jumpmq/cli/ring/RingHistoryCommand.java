@@ -1,16 +1,16 @@
 package io.jumpmq.cli.ring;
 
-import java.util.Iterator;
-import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.management.api.rings.document.HistoryEntry;
 import io.jumpmq.management.api.rings.document.OrderLoss;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -54,18 +54,29 @@ final class RingHistoryCommand implements Callable<Integer> {
             return ExitCodes.OK;
         }
         List<HistoryEntry> history = ring.history();
-        Table table = new Table().widen(1, MIN_USER_WIDTH).add("time                  epoch  buckets   moved", "by", "changes");
+        Table table = new Table()
+                .widen(1, MIN_USER_WIDTH)
+                .add("time                  epoch  buckets   moved", "by", "changes");
         for (HistoryEntry entry : history) {
             List<String> changes = entry.changes().stream()
                     .map(change ->
                             change.name().destination() + " " + change.weightBefore() + " → " + change.weightAfter())
                     .toList();
-            table.add(String.format(Locale.ROOT, "%s  %6d  %7d  %5.1f%%", time(entry.at()), entry.epoch(), entry.bucketCount(), 100 * entry.moved()), user(entry), RingReport.printable(String.join(", ", changes)));
-}
-Iterator<String> lines = table.lines().iterator();
-console.print(lines.next());
-for (HistoryEntry entry : history) {
-console.print(lines.next());
+            table.add(
+                    String.format(
+                            Locale.ROOT,
+                            "%s  %6d  %7d  %5.1f%%",
+                            time(entry.at()),
+                            entry.epoch(),
+                            entry.bucketCount(),
+                            100 * entry.moved()),
+                    user(entry),
+                    RingReport.printable(String.join(", ", changes)));
+        }
+        Iterator<String> lines = table.lines().iterator();
+        console.print(lines.next());
+        for (HistoryEntry entry : history) {
+            console.print(lines.next());
             OrderLoss lost = entry.lostOrder();
             if (lost != null) {
                 console.print(

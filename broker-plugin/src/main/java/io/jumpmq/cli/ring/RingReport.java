@@ -1,10 +1,12 @@
 package io.jumpmq.cli.ring;
 
-import io.jumpmq.cli.common.Table;
+import static io.jumpmq.text.Amounts.percent;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Format;
 import io.jumpmq.cli.common.InertWriter;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.management.api.rings.RingWarnings;
 import io.jumpmq.management.api.rings.document.Agreement;
 import io.jumpmq.management.api.rings.document.DestinationName;
@@ -48,8 +50,12 @@ public final class RingReport {
         Map<String, Integer> weights = state.weights();
         int max = weights.values().stream().mapToInt(Integer::intValue).max().orElse(1);
         Table table = new Table().add("destination", "weight    share");
-weights.forEach((name, weight) -> table.add(cell(name), String.format(Locale.ROOT, "%6d  %6s  ", weight, percent((double) weight / state.bucketCount())) + bar((double) weight / max) + health.mark(name)));
-text.append(weights.isEmpty() ? "" : "\n" + table.text());
+        weights.forEach((name, weight) -> table.add(
+                cell(name),
+                String.format(Locale.ROOT, "%6d  %6s  ", weight, percent((double) weight / state.bucketCount()))
+                        + bar((double) weight / max)
+                        + health.mark(name)));
+        text.append(weights.isEmpty() ? "" : "\n" + table.text());
         return text.append(pins("Pinned", ring.pins())).append(health.table()).toString();
     }
 
@@ -75,14 +81,18 @@ text.append(weights.isEmpty() ? "" : "\n" + table.text());
     private static String observed(StatusDocument ring) {
         Table table = new Table().add("destination", "expected  messages since epoch  keys in the sample");
         for (StatusDocument.Destination one : ring.destinations()) {
-            table.add(cell(shownDestination(one.name())), String.format(
+            table.add(
+                    cell(shownDestination(one.name())),
+                    String.format(
                             Locale.ROOT,
                             "%8s  %11d  %7s  %8d  %8s",
                             percent(one.share()),
                             one.routed(),
                             optionalPercent(one.routedShare()),
                             one.sampledKeys(),
-                            optionalPercent(one.sampledShare()))); } return "\n" + table.text();
+                            optionalPercent(one.sampledShare())));
+        }
+        return "\n" + table.text();
     }
 
     /** Describes the messages that the nodes have routed. */
@@ -328,14 +338,18 @@ text.append(weights.isEmpty() ? "" : "\n" + table.text());
         Table table = new Table().add("destination", "weight           share");
         for (String name : names) {
             double then = share(is, name, after);
-            table.add(cell(name), String.format(
+            table.add(
+                    cell(name),
+                    String.format(
                             Locale.ROOT,
                             "%5d → %-5d  %6s → %-6s  %s",
                             was.getOrDefault(name, 0),
                             is.getOrDefault(name, 0),
                             percent(share(was, name, before)),
                             percent(then),
-                            bar(then / max))); } return table.text();
+                            bar(then / max)));
+        }
+        return table.text();
     }
 
     private static String movement(RingChange<String> change, MovedTraffic traffic) {
@@ -375,30 +389,35 @@ text.append(weights.isEmpty() ? "" : "\n" + table.text());
         Map<List<String>, Double> shares = new LinkedHashMap<>();
         flows.forEach(flow -> shares.put(List.of(name(flow.from()), name(flow.to())), flow.share()));
         Table table = new Table().widen(0, MIN_NAME_WIDTH);
-List<String> heading = new ArrayList<>(List.of("from \\ to"));
-for (String target : to) {
- table.alignRight(heading.size()).widen(heading.size(), 7);
- heading.add(cell(target));
-}
-table.add(heading);
-for (String source : from) {
- List<String> row = new ArrayList<>(List.of(cell(source)));
- for (String target : to) {
-  Double share = shares.get(List.of(source, target));
-  row.add(share == null ? "·" : percent(share));
- }
- table.add(row);
-}
-return table.text();
+        List<String> heading = new ArrayList<>(List.of("from \\ to"));
+        for (String target : to) {
+            table.alignRight(heading.size()).widen(heading.size(), 7);
+            heading.add(cell(target));
+        }
+        table.add(heading);
+        for (String source : from) {
+            List<String> row = new ArrayList<>(List.of(cell(source)));
+            for (String target : to) {
+                Double share = shares.get(List.of(source, target));
+                row.add(share == null ? "·" : percent(share));
+            }
+            table.add(row);
+        }
+        return table.text();
     }
 
-    private static String list(List<Movement.Flow<String>> flows) { double max = flows.get(0).share();
+    private static String list(List<Movement.Flow<String>> flows) {
+        double max = flows.get(0).share();
         List<Movement.Flow<String>> shown = flows.subList(0, Math.min(flows.size(), MAX_FLOWS));
         Table table = new Table(" ").widen(0, MIN_NAME_WIDTH).widen(2, MIN_NAME_WIDTH);
-for (Movement.Flow<String> flow : shown) {
- table.add(cell(name(flow.from())), "→", cell(name(flow.to())), String.format(Locale.ROOT, " %7s  %s", percent(flow.share()), bar(flow.share() / max)));
-}
-StringBuilder text = new StringBuilder(table.text());
+        for (Movement.Flow<String> flow : shown) {
+            table.add(
+                    cell(name(flow.from())),
+                    "→",
+                    cell(name(flow.to())),
+                    String.format(Locale.ROOT, " %7s  %s", percent(flow.share()), bar(flow.share() / max)));
+        }
+        StringBuilder text = new StringBuilder(table.text());
         if (flows.size() > shown.size()) {
             text.append("and ")
                     .append(flows.size() - shown.size())
@@ -409,10 +428,6 @@ StringBuilder text = new StringBuilder(table.text());
 
     private static double share(Map<String, Integer> weights, String name, RingState<String> state) {
         return state.bucketCount() == 0 ? 0 : (double) weights.getOrDefault(name, 0) / state.bucketCount();
-    }
-
-    static String percent(double share) {
-        return RingWarnings.percent(share);
     }
 
     /** Draws a bar of up to {@link #BAR_WIDTH} characters, with a resolution of an eighth of a character. */
@@ -431,7 +446,7 @@ StringBuilder text = new StringBuilder(table.text());
     }
 
     /** A destination's name as a table shows it. */
-public static String cell(String destination) {
+    public static String cell(String destination) {
         return printable(RingFile.shown(destination));
     }
 

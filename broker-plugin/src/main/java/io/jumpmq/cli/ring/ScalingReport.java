@@ -1,8 +1,9 @@
 package io.jumpmq.cli.ring;
 
-import io.jumpmq.cli.common.Table;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.management.api.rings.document.Scaling;
+import io.jumpmq.text.Amounts;
 
 /**
  * What {@code --minimal} has made of the wanted weights, as text and as a part of a command's JSON.
@@ -13,16 +14,20 @@ import io.jumpmq.management.api.rings.document.Scaling;
 record ScalingReport(@JsonUnwrapped Scaling scaling, boolean relative, boolean repeated) {
     String text() {
         Table table = new Table().alignRight(1).alignRight(2).add("destination", "wanted", "scaled");
-for (Scaling.Weight one : scaling.weights()) {
- table.add(RingReport.cell(RingFile.name(one.name())), String.valueOf(one.wanted()), String.valueOf(one.weight()));
-}
-return "\nWeights with --minimal\n" + table.text() + rounding(scaling.roundingError()) + repetition() + MovedTraffic.warningLines(scaling.warnings());
+        for (Scaling.Weight one : scaling.weights()) {
+            table.add(
+                    RingReport.cell(RingFile.name(one.name())),
+                    String.valueOf(one.wanted()),
+                    String.valueOf(one.weight()));
+        }
+        return "\nWeights with --minimal\n" + table.text() + rounding(scaling.roundingError()) + repetition()
+                + MovedTraffic.warningLines(scaling.warnings());
     }
 
     private static String rounding(double error) {
         return error == 0
                 ? "There is no error from rounding.\n"
-                : "The error from rounding is at most " + RingReport.percent(error) + " of a destination's share.\n";
+                : "The error from rounding is at most " + Amounts.percent(error) + " of a destination's share.\n";
     }
 
     private String repetition() {

@@ -4,6 +4,7 @@ import static io.jumpmq.cli.ring.RingReport.printable;
 
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import io.jumpmq.management.api.rings.document.RingWorkers.Worker;
+import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Locale;
 
@@ -27,7 +28,7 @@ final class WorkersReport {
                 workers.connections(),
                 new Column<>("worker", false, worker -> RingReport.label(printable(worker.name()))),
                 new Column<>("address", false, Worker::peerAddress),
-                new Column<>("share", true, worker -> RingReport.percent(worker.share())),
+                new Column<>("share", true, worker -> Amounts.percent(worker.share())),
                 new Column<>("active queues", false, WorkersReport::active),
                 new Column<>("stands by for", false, worker -> standby(worker, workers.queueCount())));
     }

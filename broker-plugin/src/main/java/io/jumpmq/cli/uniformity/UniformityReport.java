@@ -1,7 +1,7 @@
 package io.jumpmq.cli.uniformity;
 
-import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.cli.common.Table;
 import io.jumpmq.cli.ring.RingReport;
 import io.jumpmq.management.api.rings.document.Load;
 import io.jumpmq.management.http.JsonRecords;
@@ -27,7 +27,9 @@ final class UniformityReport {
         Table table = new Table().add("destination", "  observed      expected      off");
         int rows = Math.min(result.destinations().size(), MAX_ROWS);
         for (Uniformity.Destination destination : result.destinations().subList(0, rows)) {
-            table.add(RingReport.cell(destination.name()), format(
+            table.add(
+                    RingReport.cell(destination.name()),
+                    format(
                             "%10d  %12.1f %+7.2f%%  %s",
                             destination.observed(),
                             destination.expected(),
@@ -35,7 +37,8 @@ final class UniformityReport {
                             RingReport.bar(destination.observed() / max)));
         }
         StringBuilder text = new StringBuilder(table.text());
-if (result.destinations().size() > rows) { text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
+        if (result.destinations().size() > rows) {
+            text.append("and ").append(result.destinations().size() - rows).append(" more (--format json lists all)\n");
         }
         Uniformity test = result.test();
         text.append(test == null ? format("%nmessages      %,d%n", result.total()) : statistics(test));

@@ -3,6 +3,7 @@ package io.jumpmq.management.definitions;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
+import io.jumpmq.text.Amounts;
 import io.jumpmq.text.Suggestion;
 import java.util.List;
 import java.util.Locale;
@@ -72,7 +73,7 @@ enum DefinitionSection {
 
     /** A number of elements in words, such as "1 queue" or "2 policies". */
     String counted(long count) {
-        return count + " " + (count == 1 ? noun : this == POLICIES ? "policies" : noun + "s");
+        return count + " " + Amounts.plural(count, noun);
     }
 
     String nameOf(JsonNode element) {

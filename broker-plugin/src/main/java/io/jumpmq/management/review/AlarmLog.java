@@ -4,8 +4,8 @@ import io.jumpmq.broker.flow.Congestion;
 import io.jumpmq.broker.request.RefusedRequests;
 import io.jumpmq.management.api.nodes.NodeResources;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.text.Amounts;
 import java.util.EnumSet;
-import java.util.Locale;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,8 +17,6 @@ final class AlarmLog {
 
     private static final Logger SERVER = LoggerFactory.getLogger("jumpmq.server");
     private static final Logger DROPS = LoggerFactory.getLogger("jumpmq.drops");
-
-    private static final double MEGABYTE = 1 << 20;
 
     private final Node node;
     private final DropLog drops;
@@ -62,17 +60,13 @@ final class AlarmLog {
             return;
         }
         String resource = NodeResources.resource(alarm);
-        String figures = megabytes(NodeResources.value(node, alarm)) + " " + what + ", limit "
-                + megabytes(NodeResources.limit(node, alarm)) + " (" + setting + ")";
+        String figures = Amounts.mebibytes(NodeResources.value(node, alarm)) + " " + what + ", limit "
+                + Amounts.mebibytes(NodeResources.limit(node, alarm)) + " (" + setting + ")";
         if (begins) {
             LOG.warn("{} resource limit alarm set; publishers are blocked until it clears: {}", resource, figures);
         } else {
             LOG.info("{} resource limit alarm cleared: {}", resource, figures);
         }
-    }
-
-    private static String megabytes(long bytes) {
-        return String.format(Locale.ROOT, "%,.1f MiB", bytes / MEGABYTE);
     }
 
     /** Logs the drops that the rate limit has held back. */

@@ -2,6 +2,7 @@ package io.jumpmq.management.review;
 
 import io.jumpmq.metrics.DropCounters;
 import io.jumpmq.metrics.DropReason;
+import io.jumpmq.text.Amounts;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -48,7 +49,7 @@ final class DropLog {
         List<String> places = drops.takePlaces(reason);
         log.accept(
                 reason.isFault() ? Level.WARN : Level.INFO,
-                "Dropped " + count + (count == 1 ? " message" : " messages") + " (" + reason.label() + "): "
+                "Dropped " + count + " " + Amounts.plural(count, "message") + " (" + reason.label() + "): "
                         + reason.explanation() + (places.isEmpty() ? "" : ". Seen at " + String.join("; ", places)));
         return true;
     }

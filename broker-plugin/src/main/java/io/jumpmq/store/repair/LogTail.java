@@ -15,6 +15,7 @@ import io.jumpmq.store.catalog.CatalogRecovery.Recorded;
 import io.jumpmq.store.raft.RaftRecovery;
 import io.jumpmq.store.repair.RecoveryPlan.Holding;
 import io.jumpmq.store.repair.RecoveryPlan.Part;
+import io.jumpmq.text.Amounts;
 import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +72,7 @@ record LogTail(StoreRecovery found, List<String> notes) {
     }
 
     private static String entries(long count) {
-        return count + (count == 1 ? " entry" : " entries");
+        return count + " " + Amounts.plural(count, "entry");
     }
 
     /** An offline command loads no plugin, so it refuses the declarations of their exchange types. */

@@ -10,7 +10,8 @@ class PollingTest {
 
     @Test
     void pollsUntilTheConditionHolds() throws InterruptedException {
-        assertThat(new Polling(0, Polling.NO_TIMEOUT).until(() -> polls.incrementAndGet() == 3)).isTrue();
+        assertThat(new Polling(0, Polling.NO_TIMEOUT).until(() -> polls.incrementAndGet() == 3))
+                .isTrue();
         assertThat(polls).hasValue(3);
     }
 

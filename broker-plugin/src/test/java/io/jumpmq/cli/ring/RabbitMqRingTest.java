@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.text.Amounts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ class RabbitMqRingTest {
                 .contains(here + " of all keys move on JumpMQ", there + " of all keys move on RabbitMQ");
         String json = CommandLineRun.of("ring", "set", "--dry-run", "--format=json", "--file", file, weight)
                 .out();
-        assertThat(RingReport.percent(
+        assertThat(Amounts.percent(
                         Json.MAPPER.readTree(json).at("/rabbitmq/moved").asDouble()))
                 .isEqualTo(there);
     }

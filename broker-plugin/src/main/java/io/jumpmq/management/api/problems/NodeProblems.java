@@ -9,6 +9,7 @@ import io.jumpmq.management.node.DiskForecast;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.NodeConditions;
 import io.jumpmq.session.ConnectionLimit;
+import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -103,7 +104,7 @@ final class NodeProblems {
                 millisLeft == null
                         ? ""
                         : " At the present rate, that happens within "
-                                + Problem.counted(1 + millisLeft / 60_000, "minute") + ".");
+                                + Amounts.counted(1 + millisLeft / 60_000, "minute") + ".");
         return Optional.of(new Problem("node", null, node.name())
                 .is(ProblemKind.DISK_LOW, conditions.diskShortageMillis(), cause)
                 .next("Consume the longest queues, or free disk space." + BEFORE_A_PURGE, LONGEST_QUEUES));

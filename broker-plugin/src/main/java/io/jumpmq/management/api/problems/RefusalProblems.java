@@ -6,6 +6,7 @@ import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
+import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -34,7 +35,7 @@ final class RefusalProblems {
 
     private static Map<String, @Nullable Object> row(String node, RefusedRequests.Refusals refusals, long nowMillis) {
         RefusedRequests.Kind kind = refusals.kind();
-        String cause = "'" + node + "' has refused " + Problem.counted(refusals.count(), "request")
+        String cause = "'" + node + "' has refused " + Amounts.counted(refusals.count(), "request")
                 + " to amq.delivery from the user '" + kind.requester().user() + "': "
                 + kind.result().cause() + ". The last came"
                 + (refusals.clientName() == null ? "" : " from the client '" + refusals.clientName() + "',")

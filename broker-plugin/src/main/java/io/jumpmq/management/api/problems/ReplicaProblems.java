@@ -8,6 +8,7 @@ import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.node.NodeConditions;
 import io.jumpmq.management.node.ReplicaHealth;
+import io.jumpmq.text.Amounts;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ record ReplicaProblems(ReplicaHealth health, NodeConditions conditions) {
         String first = down.get(0).name();
         String cause = down.size() == 1
                 ? "The queue '" + first + "' is down."
-                : Problem.counted(down.size(), "queue") + " are down, such as '" + first + "'.";
+                : Amounts.counted(down.size(), "queue") + " are down, such as '" + first + "'.";
         String advice = down.stream().allMatch(this::areNodesOnline)
                 ? "Their nodes are running. Find the replicas that are not in sync with 'jumpmq queues quorum_status',"
                         + " and check their nodes' disks, load and logs."
@@ -50,7 +51,7 @@ record ReplicaProblems(ReplicaHealth health, NodeConditions conditions) {
                 + health.expected(first) + " replicas in sync."
                 + (lacking.size() == 1
                         ? ""
-                        : " In all, " + Problem.counted(lacking.size(), "queue") + " lack replicas.");
+                        : " In all, " + Amounts.counted(lacking.size(), "queue") + " lack replicas.");
         long ageMillis = lacking.stream()
                 .mapToLong(conditions::underReplicatedMillis)
                 .max()

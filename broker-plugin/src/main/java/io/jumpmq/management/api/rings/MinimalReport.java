@@ -8,6 +8,7 @@ import io.jumpmq.management.api.rings.document.Scaling;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.ScaledWeights;
+import io.jumpmq.text.Amounts;
 import io.jumpmq.text.Shell;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,8 +65,8 @@ public final class MinimalReport<D> {
                 Optional.of("the ring is too small for --minimal: its weights add up to "
                         + change.before().bucketCount()
                         + ", so rounding would change a destination's share by "
-                        + RingWarnings.percent(scaled.roundingError()) + " of that share, and the limit is "
-                        + RingWarnings.percent(ScaledWeights.MAX_ROUNDING_ERROR) + withoutOption(reserveBuckets)
+                        + Amounts.percent(scaled.roundingError()) + " of that share, and the limit is "
+                        + Amounts.percent(ScaledWeights.MAX_ROUNDING_ERROR) + withoutOption(reserveBuckets)
                         + change.enlargement()
                                 .map(larger -> advice(larger, reserveBuckets))
                                 .orElse(""));
@@ -101,7 +102,7 @@ public final class MinimalReport<D> {
     }
 
     private String cost(Map<D, Integer> weights, LongConsumer reserveBuckets) {
-        return RingWarnings.percent(change.cost(weights, reserveBuckets));
+        return Amounts.percent(change.cost(weights, reserveBuckets));
     }
 
     private String command(String verb, Stream<String> arguments) {

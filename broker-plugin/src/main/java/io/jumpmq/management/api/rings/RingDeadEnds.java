@@ -11,10 +11,10 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.rings.document.Warning;
-import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.ring.RingState;
+import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -143,7 +143,7 @@ final class RingDeadEnds {
         return new Warning(
                 KIND,
                 "the destination exchange '" + exchange + "' has led "
-                        + Problem.counted(totals.getOrDefault(exchange, 0L), "message")
+                        + Amounts.counted(totals.getOrDefault(exchange, 0L), "message")
                         + " to no queue"
                         + (showsKey ? ", such as one with the routing key '" + keys.get(exchange) + "'" : "")
                         + ". The ring drops such messages, and the publisher gets them back only if they are mandatory and"

@@ -1,5 +1,7 @@
 package io.jumpmq.management.api.rings;
 
+import static io.jumpmq.text.Amounts.percent;
+
 import io.jumpmq.management.api.rings.document.DestinationState;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.RingChange;
@@ -168,12 +170,5 @@ public final class RingWarnings<D> {
         List<String> all = names.sorted().toList();
         String first = String.join(", ", all.subList(0, Math.min(all.size(), MAX_NAMES)));
         return first + (all.size() > MAX_NAMES ? " and " + (all.size() - MAX_NAMES) + " more" : "");
-    }
-
-    /** Formats a share, with more digits if it would otherwise look like 0. */
-    public static String percent(double share) {
-        return share > 0 && share < 0.0005
-                ? String.format(Locale.ROOT, "%.4f%%", 100 * share)
-                : String.format(Locale.ROOT, "%.1f%%", 100 * share);
     }
 }

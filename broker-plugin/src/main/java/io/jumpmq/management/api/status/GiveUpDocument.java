@@ -1,9 +1,10 @@
 package io.jumpmq.management.api.status;
 
-import static io.jumpmq.management.api.status.Problem.counted;
+import static io.jumpmq.text.Amounts.counted;
 
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.GiveUps;
+import io.jumpmq.text.Amounts;
 import java.util.Locale;
 
 /** What the list of problems and an elastic queue's verdict say about a queue that gives up many of its messages. */
@@ -26,7 +27,7 @@ record GiveUpDocument(GiveUps giveUps, QueueSettings settings) implements Explan
                 isMixed ? "given up" : hasDrops() ? "dropped" : "dead-lettered",
                 giveUps.messages(),
                 counted(giveUps.finished(), "message"),
-                VerdictDocument.time(giveUps.lastMillis()),
+                Amounts.time(giveUps.lastMillis()),
                 reason(),
                 isMixed ? String.format(Locale.ROOT, " It has dropped %,d of them.", giveUps.dropped()) : "");
     }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.stats.LateMessage;
 import io.jumpmq.broker.queue.stats.Obstacle;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.api.common.KeyFields;
+import io.jumpmq.text.Amounts;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -63,8 +64,8 @@ public final class LateMessageDocument {
     static String sentence(LateMessage late, boolean showsNames) {
         LateMessage.Loading loading = late.loading();
         if (loading != null) {
-            return "It has found " + Problem.counted(loading.waitingKeys(), "postponed or failing key")
-                    + ", and has up to " + Problem.counted(loading.unreadMessages(), "message") + " left to read.";
+            return "It has found " + Amounts.counted(loading.waitingKeys(), "postponed or failing key")
+                    + ", and has up to " + Amounts.counted(loading.unreadMessages(), "message") + " left to read.";
         }
         byte[] key = showsNames ? late.key() : null;
         String tenant = showsNames ? late.tenant() : null;

@@ -7,7 +7,6 @@ import io.jumpmq.management.api.status.ProblemKind.Severity;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -109,10 +108,5 @@ public final class Problem {
         row.put("advice", advice);
         row.put("command", command);
         return row;
-    }
-
-    /** A number with its noun, such as "1 key" or "2,000 keys". */
-    public static String counted(long number, String noun) {
-        return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
     }
 }

@@ -9,6 +9,7 @@ import io.jumpmq.broker.queue.stats.TenantFigures.Hold;
 import io.jumpmq.broker.queue.stats.TenantFigures.Occupation;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.api.common.KeyFields;
+import io.jumpmq.text.Amounts;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -205,12 +206,7 @@ public final class TenantDocuments {
                     case MAX_UNACKED -> "is at its limit of unacknowledged messages";
                     case RATE -> "is limited by its rate";
                 };
-        return String.format(
-                Locale.ROOT,
-                "%s %s, with %,d ready message%s.",
-                subject(backlog, showsName),
-                state,
-                backlog.ready(),
-                backlog.ready() == 1 ? "" : "s");
+        return subject(backlog, showsName) + " " + state + ", with " + Amounts.counted(backlog.ready(), "ready message")
+                + ".";
     }
 }

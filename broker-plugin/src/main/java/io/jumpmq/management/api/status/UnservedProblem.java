@@ -1,6 +1,7 @@
 package io.jumpmq.management.api.status;
 
 import io.jumpmq.management.api.common.NextCommand;
+import io.jumpmq.text.Amounts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ public final class UnservedProblem {
 
     public static Map<String, @Nullable Object> of(UnservedQueues.Queue queue) {
         Problem problem = new Problem("queue", queue.vhost(), queue.name()).with("exchange", queue.exchange());
-        String backlog = " has " + Problem.counted(queue.messages(), "message") + " and no consumer";
+        String backlog = " has " + Amounts.counted(queue.messages(), "message") + " and no consumer";
         String ofRing = "This queue of the ring '" + queue.exchange() + "'" + backlog;
         String expiry = queue.isExpiryDeferred() ? " It does not expire until it is empty." : "";
         String innocent = queue.lacksExpectedWait()

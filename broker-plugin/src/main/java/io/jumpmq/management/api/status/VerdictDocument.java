@@ -1,5 +1,7 @@
 package io.jumpmq.management.api.status;
 
+import static io.jumpmq.text.Amounts.counted;
+import static io.jumpmq.text.Amounts.time;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -15,8 +17,7 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.api.connections.QueueClients;
 import io.jumpmq.management.node.Node;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import io.jumpmq.text.Amounts;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -92,10 +93,6 @@ public final class VerdictDocument {
                 .orElse(verdict.kind().text());
     }
 
-    static String time(long millis) {
-        return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
-    }
-
     /** The summary without a snapshot, so without a member's consumer tag or the name of a hot key. */
     static String summary(ElasticFigures figures) {
         Verdict verdict = figures.verdict();
@@ -119,9 +116,7 @@ public final class VerdictDocument {
                                 + " is busy, and the other members take all deliveries that a limit allows."
                         : "Member " + member + " has a backlog, but is not slow.";
             case STUCK_KEYS -> figures.heldBuckets() == 0 ? "Some keys are stuck." : heldBuckets(figures.heldBuckets());
-            case NEEDS_CONSUMERS ->
-                "The queue needs about " + verdict.neededConsumers()
-                        + (verdict.neededConsumers() == 1 ? " consumer." : " consumers.");
+            case NEEDS_CONSUMERS -> "The queue needs about " + counted(verdict.neededConsumers(), "consumer") + ".";
             case NO_CONSUMERS -> "The queue has no consumers.";
             case NO_PREFETCH_LIMIT ->
                 "Member " + member + " has no prefetch limit"
@@ -140,7 +135,7 @@ public final class VerdictDocument {
 
     static String heldBuckets(int count) {
         return "The node's memory for postponed and stuck keys is used up, so the other keys of "
-                + Problem.counted(count, "bucket") + " wait too.";
+                + Amounts.counted(count, "bucket") + " wait too.";
     }
 
     static String paused(PausePeriod pause) {
