@@ -3,7 +3,6 @@ package io.jumpmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -101,7 +100,7 @@ final class ReplicatedCluster {
         return node.hasBegun()
                 && members.size() == count
                 && learners == (count + 1) % 2 // The number of voters is odd.
-                && node.broker().broker().catalog().cluster().version() >= ClusterRecord.REPLICATION;
+                && node.broker().broker().catalog().cluster().replicates();
     }
 
     /** Starts one more node, with one to three loops. */

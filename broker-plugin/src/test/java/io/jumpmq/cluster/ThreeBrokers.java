@@ -2,7 +2,6 @@ package io.jumpmq.cluster;
 
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
 
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
@@ -48,7 +47,7 @@ public final class ThreeBrokers {
                 "replication",
                 () -> cluster.nodes().stream()
                         .allMatch(node -> node.hasBegun()
-                                && node.broker().broker().catalog().cluster().version() >= ClusterRecord.REPLICATION));
+                                && node.broker().broker().catalog().cluster().replicates()));
     }
 
     public SimulatedNode node(int index) {

@@ -32,8 +32,7 @@ public final class ArgumentChecks {
     }
 
     /**
-     * Checks the arguments of a new or changed queue. An option is checked only if all members support it, because an
-     * older one ignores it.
+     * Checks the arguments of a new or changed queue.
      *
      * @throws AmqpException if an argument is invalid, alone or with the others
      */
@@ -46,7 +45,7 @@ public final class ArgumentChecks {
             checks.requireCombinable();
         }
         for (QueueSetting setting : QueueSetting.values()) {
-            if (cluster.allKnow(setting.rule().version())
+            if (setting.rule().isKnownTo(cluster)
                     && (queue.elastic() || setting.rule().repeat() != Repeat.WITH_ELASTIC)) {
                 checks.require(setting.argument(), fault(setting, queue.arguments()));
             }

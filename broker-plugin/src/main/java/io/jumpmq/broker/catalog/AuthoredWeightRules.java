@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class AuthoredWeightRules {
-    /** Once all members know this {@linkplain ClusterRecord#CATALOG_VERSION catalog version}, the catalog records authors. */
-    public static final int VERSION = 10;
 
     /** How many records of deleted destinations a ring keeps when it forgets the older ones. */
     static final int MAX_DELETED = 1_000;
@@ -49,7 +47,7 @@ public final class AuthoredWeightRules {
         String exchange = ringOf(command);
         if (exchange == null
                 || !(command instanceof Command.InVirtualHost inVhost)
-                || !catalog.cluster().allKnow(VERSION)
+                || !catalog.cluster().has(CatalogFeature.AUTHORED_WEIGHTS)
                 || decided.contains(new Change.ExchangeDeleted(inVhost.vhost(), exchange))) {
             return List.of();
         }

@@ -145,7 +145,7 @@ public final class Catalog {
      * older release began, because that queue has messages on two nodes, which no replica set can describe.
      */
     public int versionCeiling() {
-        return replicas.hasOldMoves() ? ClusterRecord.REPLICATION - 1 : Integer.MAX_VALUE;
+        return replicas.hasOldMoves() ? CatalogFeature.REPLICATION.version() - 1 : Integer.MAX_VALUE;
     }
 
     /**
@@ -327,8 +327,7 @@ public final class Catalog {
 
     /** The id for a queue that is declared now. */
     public long newQueueId(String vhost, String name) {
-        boolean spreads = cluster.founded() == null || cluster.version() >= ClusterRecord.SPREAD_QUEUE_IDS;
-        return spreads ? queueIds.choose(vhost, name, nextQueueId) : nextQueueId;
+        return cluster.has(CatalogFeature.SPREAD_QUEUE_IDS) ? queueIds.choose(vhost, name, nextQueueId) : nextQueueId;
     }
 
     /** The highest queue id that was assigned or reserved. */

@@ -2,8 +2,6 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.exchange.Declaration;
-import io.jumpmq.broker.exchange.ModulusHashExchange;
-import io.jumpmq.broker.exchange.RandomExchange;
 import io.jumpmq.broker.exchange.WaitingRouter;
 import io.jumpmq.plugin.ExchangeType;
 import io.jumpmq.plugin.NewExchange;
@@ -45,23 +43,6 @@ public final class ExchangeTypes {
     /** Whether exchanges of this type delay messages, which they keep in a hidden queue. */
     public boolean delays(String type) {
         return types.get(type) instanceof DelayedExchange;
-    }
-
-    /**
-     * Refuses a built-in type that an older node of the cluster lacks, since that node would refuse the declaration.
-     *
-     * @throws AmqpException PRECONDITION_FAILED until the last node is upgraded
-     */
-    public static void requireKnown(ExchangeType type, ClusterRecord cluster) {
-        boolean isRecent = type instanceof ModulusHashExchange
-                || type instanceof RandomExchange
-                || type instanceof DelayedExchange;
-        if (isRecent && !cluster.allKnow(ClusterRecord.REPLICATION)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "the exchange type '" + type.name()
-                            + "' is not supported by all nodes of the cluster: finish the upgrade first");
-        }
     }
 
     /**

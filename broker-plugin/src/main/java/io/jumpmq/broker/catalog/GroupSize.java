@@ -55,11 +55,8 @@ public final class GroupSize {
         }
     }
 
-    /**
-     * Whether group sizes are validated. They are not while the cluster has older nodes, which accept any value,
-     * because every node must accept or refuse the same commands.
-     */
+    /** Whether group sizes are validated. */
     private static boolean isChecked(ClusterRecord cluster) {
-        return cluster.founded() == null || cluster.replicates();
+        return cluster.has(CatalogFeature.REPLICATION);
     }
 }

@@ -23,19 +23,14 @@ public final class OperatorWeightRules {
     private OperatorWeightRules() {}
 
     /** Returns the changes that record the weights of a command, given its other changes. */
-    public static List<Change> set(
-            VirtualHost vhost, Command.SetWeights command, List<Change> decided, ClusterRecord cluster) {
+    public static List<Change> set(VirtualHost vhost, Command.SetWeights command, List<Change> decided) {
         boolean deletesRing = decided.contains(new Change.ExchangeDeleted(vhost.name(), command.exchange()));
-        return deletesRing || !cluster.allKnow(ClusterRecord.OPERATOR_WEIGHTS)
-                ? List.of()
-                : recordAll(vhost, command.exchange(), command.weights(), false);
+        return deletesRing ? List.of() : recordAll(vhost, command.exchange(), command.weights(), false);
     }
 
     /** Returns the changes that record the weights which a restored ring changes, given the command's other changes. */
-    public static List<Change> restore(
-            VirtualHost vhost, Command.RestoreRing command, List<Change> decided, ClusterRecord cluster) {
-        if (!cluster.allKnow(ClusterRecord.OPERATOR_WEIGHTS)
-                || decided.stream().noneMatch(Change.RingRestored.class::isInstance)) {
+    public static List<Change> restore(VirtualHost vhost, Command.RestoreRing command, List<Change> decided) {
+        if (decided.stream().noneMatch(Change.RingRestored.class::isInstance)) {
             return List.of();
         }
         return recordAll(vhost, command.exchange(), Rings.changedWeights(vhost, command), false);

@@ -45,19 +45,11 @@ public final class QueueChanges {
      * @throws AmqpException if the result is invalid, or an argument cannot change
      */
     public static Change.QueueChanged of(QueueRecord queue, Command.ChangeQueue command, ClusterRecord cluster) {
-        requireProposable(command, cluster);
         return new QueueChanges(queue.requireOrdinary(), command).result(cluster);
     }
 
-    /** Refuses a change (406) while the cluster has a member that could not read it. */
-    public static void requireProposable(Command command, ClusterRecord cluster) {
-        if (command instanceof Command.ChangeQueue && !cluster.allKnow(ClusterRecord.QUEUE_CHANGES)) {
-            throw ClusterRecord.unsupported("changing a queue");
-        }
-    }
-
-    /** Whether a queue has state that an older node would lose. */
-    public static boolean needsSupport(QueueRecord queue) {
+    /** Whether a queue was changed, or keeps an argument as text. */
+    public static boolean isUsedBy(QueueRecord queue) {
         return queue.changed() != null || !queue.current().texts().isEmpty();
     }
 

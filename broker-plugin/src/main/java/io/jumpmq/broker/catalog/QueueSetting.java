@@ -115,34 +115,42 @@ public enum QueueSetting {
     // Tenants and rates.
     TENANT_HEADER(
             "tenant-header",
-            option(OPTION_NAMES).since(7).fits(Fit.ELASTIC).changes(Changes.WITH_SORTING),
+            option(OPTION_NAMES).since(CatalogFeature.TENANTS).fits(Fit.ELASTIC).changes(Changes.WITH_SORTING),
             "The header that names a message's tenant. Tenants get equal shares of the consumers' time."),
     TENANT_WORD(
             "tenant-word",
             option(optionIntegers(1, ShortString.MAX_BYTES))
-                    .since(7)
+                    .since(CatalogFeature.TENANTS)
                     .fits(Fit.ELASTIC)
                     .changes(Changes.WITH_SORTING),
             "Which dot-separated word of the key names the tenant. With 1, the tenant of 'acme.order-17' is 'acme'."),
     TENANT_RATE(
             "tenant-rate",
-            option(OPTION_RATES).since(7).policy(LOWER).fits(Fit.TENANTS),
+            option(OPTION_RATES).since(CatalogFeature.TENANTS).policy(LOWER).fits(Fit.TENANTS),
             "The highest rate of deliveries for each tenant."),
     TENANT_MAX_UNACKED(
             "tenant-max-unacked",
-            option(optionIntegers(1, MAX_MESSAGES)).since(7).policy(LOWER).fits(Fit.TENANTS),
+            option(optionIntegers(1, MAX_MESSAGES))
+                    .since(CatalogFeature.TENANTS)
+                    .policy(LOWER)
+                    .fits(Fit.TENANTS),
             "How many unacknowledged deliveries each tenant may have."),
     TENANT_MAX_LENGTH(
             "tenant-max-length",
-            option(optionIntegers(0, MAX_MESSAGES)).since(7).policy(LOWER).fits(Fit.TENANTS),
+            option(optionIntegers(0, MAX_MESSAGES))
+                    .since(CatalogFeature.TENANTS)
+                    .policy(LOWER)
+                    .fits(Fit.TENANTS),
             "How many ready messages each tenant may have. The queue refuses further publishes for a tenant at this limit."),
     DELIVERY_RATE(
             "delivery-rate",
-            option(OPTION_RATES).since(7).policy(LOWER),
+            option(OPTION_RATES).since(CatalogFeature.TENANTS).policy(LOWER),
             "The highest rate of deliveries to all consumers together."),
     MAX_UNACKED(
             "max-unacked",
-            option(optionIntegers(1, MAX_MESSAGES)).since(7).policy(LOWER),
+            option(optionIntegers(1, MAX_MESSAGES))
+                    .since(CatalogFeature.TENANTS)
+                    .policy(LOWER),
             "How many unacknowledged deliveries all consumers together may have."),
 
     // Failures.
@@ -184,13 +192,13 @@ public enum QueueSetting {
     ON_REJECT(
             "on-reject",
             option(optionWords(List.of("dead-letter", "retry")))
-                    .since(8)
+                    .since(CatalogFeature.RETRIED_REJECTS)
                     .policy(POLICY)
                     .byDefault("dead-letter"),
             "What the queue does with a message that a consumer rejects without requeue."),
     OUTAGE_DETECTION(
             "outage-detection",
-            option(OPTION_TRUTH).since(7).policy(POLICY).fits(Fit.ELASTIC),
+            option(OPTION_TRUTH).since(CatalogFeature.TENANTS).policy(POLICY).fits(Fit.ELASTIC),
             "If true, the queue detects when all keys fail. It then slows its deliveries, and does not count failures towards the delivery limit."
                     + " The default is true for the type 'elastic', and for any elastic queue with a delivery limit."
                     + " If you set a limit but not this argument, a message's failures count again once it has failed for an hour."),
@@ -202,7 +210,9 @@ public enum QueueSetting {
     // What is normal. The policy wins, so that an operator can correct the time that an application has declared.
     EXPECTED_WAIT(
             "expected-wait",
-            option(optionIntegers(0, MAX_MILLIS)).since(10).policy(POLICY),
+            option(optionIntegers(0, MAX_MILLIS))
+                    .since(CatalogFeature.EXPECTED_WAITS)
+                    .policy(POLICY),
             "How many milliseconds a message may normally wait or stay unacknowledged. Within this time, a wait is at most information in the list of problems, and raises no alert."
                     + " It changes no delivery. On a ring's classic or quorum queue that is not elastic, the default is the queue's own x-consumer-timeout. With 0, the broker's usual times apply."),
 
@@ -263,7 +273,10 @@ public enum QueueSetting {
             "How many milliseconds the queue remembers a message's id, and discards other messages with that id."),
     DEDUPLICATION_HEADER(
             "deduplication-header",
-            option(OPTION_NAMES).since(6).policy(POLICY).forElasticType(IdSource.DEFAULT_HEADER),
+            option(OPTION_NAMES)
+                    .since(CatalogFeature.ELASTIC_TYPE)
+                    .policy(POLICY)
+                    .forElasticType(IdSource.DEFAULT_HEADER),
             "Names the message header that holds the id for deduplication."
                     + " By default, the queue reads a message header with the same name as this argument. If a message lacks that default header, the types 'classic' and 'quorum' use its 'message_id'."),
 
@@ -306,12 +319,6 @@ public enum QueueSetting {
                     .userPolicy(ARGUMENT),
             "RabbitMQ's earlier name for x-queue-leader-locator.");
 
-    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has any option. */
-    public static final int OPTIONS_VERSION = 5;
-
-    /** The first that has tenants, and limits on deliveries. */
-    public static final int TENANTS_VERSION = 7;
-
     private static final Map<String, QueueSetting> BY_ARGUMENT = new HashMap<>();
     private static final Map<String, QueueSetting> BY_POLICY_KEY = new HashMap<>();
 
@@ -346,7 +353,7 @@ public enum QueueSetting {
     /** As {@link #ofArgument}, but null while a member lacks the setting, because all members must decide alike. */
     static @Nullable QueueSetting knownTo(ClusterRecord cluster, String argument) {
         QueueSetting setting = ofArgument(argument);
-        return setting != null && cluster.allKnow(setting.rule.version()) ? setting : null;
+        return setting != null && setting.rule.isKnownTo(cluster) ? setting : null;
     }
 
     public static @Nullable QueueSetting ofPolicyKey(String key) {

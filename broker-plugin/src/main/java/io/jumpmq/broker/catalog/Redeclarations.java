@@ -11,12 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares the arguments of a declaration with those of an existing queue. */
 public final class Redeclarations {
-    /** From this catalog version on, a redeclaration need not repeat the consumer timeout. */
-    private static final int ANY_CONSUMER_TIMEOUT = 6;
-
-    /** From this version on, any invalid value of an option matches a stored one that is invalid too, since both are ignored. */
-    private static final int ANY_IGNORED_VALUE = 10;
-
     /** It follows RabbitMQ's text, which programs may look for. */
     private static final String ADVICE = "; 'jumpmq queues change' can change it";
 
@@ -33,20 +27,18 @@ public final class Redeclarations {
     /**
      * Accepts the queue's current arguments, and those that it had before a change.
      *
-     * @param knowsElastic whether all members support elastic queues
      * @throws AmqpException PRECONDITION_FAILED with the first difference from the current arguments, and with advice
      *     if the queue can be changed in place
      */
-    public static void requireEquivalent(
-            FieldTable arguments, QueueRecord existing, ClusterRecord cluster, boolean knowsElastic) {
+    public static void requireEquivalent(FieldTable arguments, QueueRecord existing, ClusterRecord cluster) {
         try {
-            requireEquivalent(arguments, existing.arguments(), existing, cluster, knowsElastic);
+            requireEquivalent(arguments, existing.arguments(), existing, cluster);
         } catch (AmqpException e) {
             if (existing.earlierArguments().stream()
                     .noneMatch(earlier -> matches(arguments, earlier, existing, cluster))) {
-                boolean advises =
-                        cluster.allKnow(ClusterRecord.CHANGE_ADVICE) && canChangeTo(arguments, existing, cluster);
-                throw advises ? new AmqpException(e.reply(), e.getMessage() + ADVICE) : e;
+                throw canChangeTo(arguments, existing, cluster)
+                        ? new AmqpException(e.reply(), e.getMessage() + ADVICE)
+                        : e;
             }
         }
     }
@@ -70,32 +62,31 @@ public final class Redeclarations {
     private static boolean matches(
             FieldTable arguments, FieldTable earlier, QueueRecord existing, ClusterRecord cluster) {
         try {
-            requireEquivalent(arguments, earlier, existing, cluster, true);
+            requireEquivalent(arguments, earlier, existing, cluster);
             return true;
         } catch (AmqpException e) {
             return false;
         }
     }
 
-    private static void requireEquivalent(
-            FieldTable asked, FieldTable had, QueueRecord queue, ClusterRecord cluster, boolean knowsElastic) {
+    private static void requireEquivalent(FieldTable asked, FieldTable had, QueueRecord queue, ClusterRecord cluster) {
         Inequivalence.require(withoutImplied(asked), withoutImplied(had), REQUIRED, queue);
-        if (!cluster.allKnow(ANY_CONSUMER_TIMEOUT)) {
+        if (!cluster.has(CatalogFeature.ANY_CONSUMER_TIMEOUT)) {
             Inequivalence.require(asked, had, List.of(QueueSetting.CONSUMER_TIMEOUT.argument()), queue);
         }
-        if (knowsElastic && queue.isElastic() && OF_ELASTIC.stream().anyMatch(withoutImplied(asked)::has)) {
+        if (queue.isElastic() && OF_ELASTIC.stream().anyMatch(withoutImplied(asked)::has)) {
             Inequivalence.require(withoutImplied(asked), withoutImplied(had), OF_ELASTIC, queue);
-        } else if (knowsElastic && wouldConvert(asked, queue)) {
+        } else if (cluster.has(CatalogFeature.ELASTIC_QUEUES) && wouldConvert(asked, queue)) {
             Inequivalence.require(asked, had, List.of(ELASTIC), queue);
         }
         for (QueueSetting option : QueueSetting.with(Repeat.IF_GIVEN).toList()) {
             Object value = option.valueIn(asked);
             // An earlier release may have stored an invalid value, such as a byte array, that equals no other.
-            boolean isIgnored = cluster.allKnow(ANY_IGNORED_VALUE)
+            boolean isIgnored = cluster.has(CatalogFeature.ANY_IGNORED_VALUE)
                     && value == null
                     && had.has(option.argument())
                     && option.valueIn(had) == null;
-            if (cluster.allKnow(option.rule().version())
+            if (option.rule().isKnownTo(cluster)
                     && !isIgnored
                     && asked.has(option.argument())
                     && (value == null || !value.equals(option.valueIn(had)))) {

@@ -42,7 +42,7 @@ public record Retirement(
     }
 
     /** Whether the backlog has moved, and the queue has not been bound since. */
-    boolean isFinished() {
+    public boolean isFinished() {
         return bucketCount == FINISHED;
     }
 

@@ -46,7 +46,7 @@ public final class RetirementEffects {
     public static List<Change> complete(Catalog catalog, List<Change> changes) {
         RetirementEffects effects = new RetirementEffects(catalog, changes);
         changes.forEach(effects::endInterrupted);
-        if (catalog.cluster().allKnow(RetirementRules.COMPLETE_VERSION)) {
+        if (catalog.cluster().has(CatalogFeature.LASTING_RETIREMENTS)) {
             effects.changedRings().forEach((ring, draft) -> effects.checkTargets(ring, draft.change()));
         }
         return effects.all();

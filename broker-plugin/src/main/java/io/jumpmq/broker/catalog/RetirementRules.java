@@ -24,16 +24,6 @@ public final class RetirementRules {
      */
     public static final int MAX_PER_RING = 100;
 
-    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has retirements. */
-    public static final int VERSION = 6;
-
-    /**
-     * Once all members know this catalog version, the catalog keeps finished retirements, a ring refuses exchanges
-     * during a retirement, deferred binds take effect when the ring becomes empty, and queues relay each other's
-     * deliveries.
-     */
-    public static final int COMPLETE_VERSION = 7;
-
     /** The most different binds that may wait for the end of one retirement. */
     private static final int MAX_DEFERRED_BINDS = 10;
 
@@ -130,7 +120,7 @@ public final class RetirementRules {
      * Moves a retirement to its next phase. Does nothing if the retirement has changed since the queue's leader read
      * it.
      */
-    public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command, ClusterRecord cluster) {
+    public static List<Change> advance(VirtualHost vhost, Command.AdvanceRetirement command) {
         Retirement seen = command.retirement();
         QueueRecord queue = vhost.queue(seen.queue());
         Retirement running = queue == null ? null : vhost.retirements().of(queue);
@@ -141,7 +131,7 @@ public final class RetirementRules {
         } else if (running.hasDetour()) {
             return List.of(new Change.RetirementSet(vhost.name(), running.withoutDetour()));
         }
-        boolean staysRetired = running.binds().isEmpty() && cluster.allKnow(COMPLETE_VERSION);
+        boolean staysRetired = running.binds().isEmpty();
         return List.of(staysRetired ? new Change.RetirementSet(vhost.name(), running.finished()) : end(vhost, running));
     }
 
@@ -218,24 +208,6 @@ public final class RetirementRules {
 
     static Change end(VirtualHost vhost, Retirement running) {
         return new Change.RetirementEnded(vhost.name(), running.exchange(), running.queue());
-    }
-
-    /**
-     * Whether a node of this catalog version must not join, because it would misread a retirement or a policy with the
-     * key {@code retire-after}.
-     */
-    public static boolean excludes(int catalogVersion, Catalog catalog) {
-        return catalog.vhosts().stream()
-                .anyMatch(vhost -> (catalogVersion < COMPLETE_VERSION
-                                && vhost.retirements().hasFinished())
-                        || (catalogVersion < VERSION
-                                && (!vhost.retirements().isEmpty()
-                                        || vhost.policies().stream().anyMatch(RetirementRules::isNamedIn))));
-    }
-
-    /** Whether a policy has the key {@code retire-after}. */
-    private static boolean isNamedIn(Policy policy) {
-        return policy.definition().containsKey(RingSettings.RETIRE_AFTER);
     }
 
     private static AmqpException refused(ExchangeRecord exchange, String reason) {

@@ -66,7 +66,7 @@ public final class Retirements {
         return byQueue.getOrDefault(queue.id(), finished.get(queue.id()));
     }
 
-    boolean hasFinished() {
+    public boolean hasFinished() {
         return !finished.isEmpty();
     }
 

@@ -62,13 +62,10 @@ public final class RingSettings {
         return key.equals(ORDERED) || key.equals(SPREAD_CONSUMERS);
     }
 
-    /** The first catalog version whose nodes validate a key's argument. Older ones store it and ignore it. */
-    public static int versionOf(String key) {
-        return switch (key) {
-            case RETIRE_AFTER -> RetirementRules.VERSION;
-            case SPREAD_CONSUMERS -> ClusterRecord.SPREAD_CONSUMERS;
-            default -> ClusterRecord.ORDERED_RINGS;
-        };
+    /** Whether a declaration names the consistent-hash exchange as its type, or as the routing type of a delayed exchange. */
+    public static boolean declaresRing(Command.DeclareExchange declare) {
+        return ConsistentHashExchange.NAME.equals(declare.type())
+                || ConsistentHashExchange.NAME.equals(declare.arguments().text(DelayedExchange.ROUTING_TYPE));
     }
 
     /** Whether the arguments have a {@code hash-seed} other than 0, valid or not. */

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The columns of a row in the table of {@link QueueSetting}s. Only that table calls the methods that set them. */
@@ -78,7 +79,7 @@ public final class SettingRule {
 
     private final SettingValues values;
     private final Repeat repeat;
-    private int version;
+    private @Nullable CatalogFeature feature;
     private Fit fit = Fit.ALL;
     private Changes changes = Changes.NEVER;
     private @Nullable Precedence precedence;
@@ -101,15 +102,15 @@ public final class SettingRule {
     }
 
     static SettingRule option(SettingValues values) {
-        return new SettingRule(values, Repeat.IF_GIVEN).since(QueueSetting.OPTIONS_VERSION);
+        return new SettingRule(values, Repeat.IF_GIVEN).since(CatalogFeature.QUEUE_OPTIONS);
     }
 
     static SettingRule uncompared(SettingValues values) {
         return new SettingRule(values, Repeat.NEVER);
     }
 
-    SettingRule since(int catalogVersion) {
-        version = catalogVersion;
+    SettingRule since(CatalogFeature introduced) {
+        feature = introduced;
         return this;
     }
 
@@ -157,9 +158,14 @@ public final class SettingRule {
         return repeat;
     }
 
-    /** The first catalog version that has the option; 0 for another setting. An older node ignores the argument. */
-    public int version() {
-        return version;
+    /** Whether all members know the setting. Until then, they store its argument and ignore it. */
+    boolean isKnownTo(ClusterRecord cluster) {
+        return feature == null || cluster.has(feature);
+    }
+
+    /** The feature that has introduced the option; empty for another setting. */
+    public Optional<CatalogFeature> feature() {
+        return Optional.ofNullable(feature);
     }
 
     public Fit fit() {

@@ -29,15 +29,6 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
     /** The most shovels in a cluster. */
     public static final int MAX_COUNT = 1000;
 
-    /** The first {@linkplain ClusterRecord#CATALOG_VERSION catalog version} that has shovels. */
-    private static final int VERSION = 6;
-
-    /**
-     * The first catalog version that has the key {@code dest-mandatory}, and in which the catalog itself declares a
-     * shovel's buffer and keeps it through changes.
-     */
-    public static final int LASTING_BUFFERS = 7;
-
     /** The key of the value under which the catalog records a buffer's name. It is not part of the definition. */
     private static final String BUFFER = "jumpmq-buffer";
 
@@ -158,7 +149,7 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
         if (replaced != null && replaced.offset().isPresent() && given.hasSourceOf(replaced)) {
             return given.withOffset(replaced.offset().getAsLong());
         } else if (replaced == null
-                || !catalog.cluster().allKnow(LASTING_BUFFERS)
+                || !catalog.cluster().has(CatalogFeature.LASTING_BUFFERS)
                 || replaced.bufferName().equals(given.bufferName())) {
             return given;
         }
@@ -181,58 +172,23 @@ public record Shovel(String vhost, String name, String user, FieldTable value) {
      * @param others how many other shovels the cluster has
      * @throws AmqpException PRECONDITION_FAILED if it cannot
      */
-    public void requireAcceptable(ClusterRecord cluster, int others) {
-        requireSupported(cluster);
+    public void requireAcceptable(int others) {
         if (name.isEmpty() || !ShortString.fits(name)) {
             throw Policy.invalid("a shovel's name must have 1 to " + ShortString.MAX_BYTES + " bytes");
         }
         ShovelSettings.of(definition());
-        if (!cluster.allKnow(version())) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    Objects.requireNonNullElse(newerPart(), "the shovel")
-                            + " is not supported by all nodes of the cluster: finish the upgrade first");
-        } else if (others >= MAX_COUNT) {
+        if (others >= MAX_COUNT) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "the limit of " + MAX_COUNT + " shovels is reached");
         }
     }
 
-    /** The first catalog version that can read this shovel. */
-    private int version() {
-        return value.get(BUFFER) != null || value.get(OFFSET) != null || newerPart() != null
-                ? LASTING_BUFFERS
-                : VERSION;
-    }
-
-    /** Describes a part of the definition that nodes of the first version refuse; null if there is none. */
-    private @Nullable String newerPart() {
-        if (settings().uris().stream().anyMatch(ShovelUri::needsVersion7)) {
-            return "a part of the shovel's URIs";
-        }
-        return new ShovelKeys(value).newerPart();
-    }
-
-    private static void requireSupported(ClusterRecord cluster) {
-        if (!cluster.allKnow(VERSION)) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "shovels are not supported by all nodes of the cluster: finish the upgrade first");
-        }
-    }
-
-    /** Whether all nodes of a cluster can read an offset, and the command that records it. */
-    public static boolean recordsOffsets(ClusterRecord cluster) {
-        return cluster.allKnow(LASTING_BUFFERS);
-    }
-
-    public static void requireAdmissible(Command.AdmitMember command, Catalog catalog) {
-        if (catalog.shovels().stream().anyMatch(shovel -> command.catalogVersion() < shovel.version())) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "node '" + command.member().name() + "' runs version "
-                            + command.member().version()
-                            + ", which cannot run this cluster's shovels: upgrade the node");
-        }
+    /** The feature that a node needs to read this shovel. */
+    public CatalogFeature requiredFeature() {
+        boolean isNewer = value.get(BUFFER) != null
+                || value.get(OFFSET) != null
+                || settings().uris().stream().anyMatch(ShovelUri::needsVersion7)
+                || new ShovelKeys(value).needsVersion7();
+        return isNewer ? CatalogFeature.LASTING_BUFFERS : CatalogFeature.SHOVELS;
     }
 
     @Override

@@ -60,11 +60,10 @@ public record ShovelBuffer(Shovel shovel, ShovelSettings.End source, VirtualHost
     }
 
     /**
-     * The buffer with this queue, if clients may neither delete nor unbind it; otherwise null. They may while the cluster
-     * has nodes that would allow it. Any thread may call it.
+     * The buffer with this queue, if clients may neither delete nor unbind it; otherwise null.  Any thread may call it.
      */
     public static @Nullable ShovelBuffer guarded(Catalog catalog, String vhost, String queue) {
-        if (!isName(queue) || !catalog.cluster().allKnow(Shovel.LASTING_BUFFERS)) {
+        if (!isName(queue) || !catalog.cluster().has(CatalogFeature.LASTING_BUFFERS)) {
             return null;
         }
         return catalog.shovels().stream()

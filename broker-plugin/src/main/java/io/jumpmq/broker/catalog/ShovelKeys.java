@@ -210,20 +210,13 @@ final class ShovelKeys {
         throw Policy.invalid(key + " must be a number that is not negative");
     }
 
-    /** Describes a key or value that nodes of catalog version 6 refuse; null if there is none. */
-    @Nullable String newerPart() {
-        for (String key : List.of(ShovelSettings.MANDATORY, INTERNAL, INTERNAL_OWNER)) {
-            if (get(key) != null) {
-                return "the shovel key " + key;
-            }
-        }
-        if (Stream.of("src-uri", "dest-uri")
-                .anyMatch(key -> get(key) instanceof List<?> uris && uris.size() > MAX_URIS_OF_VERSION_6)) {
-            return "a list of more than " + MAX_URIS_OF_VERSION_6 + " URIs";
-        } else if (isAdjusted(DELAY, MAX_DELAY_SECONDS)) {
-            return "this value of " + DELAY;
-        }
-        return isAdjusted(PREFETCH, MAX_PREFETCH) ? "this value of " + PREFETCH : null;
+    /** Whether nodes of catalog version 6 refuse one of these keys or values. */
+    boolean needsVersion7() {
+        return Stream.of(ShovelSettings.MANDATORY, INTERNAL, INTERNAL_OWNER).anyMatch(key -> get(key) != null)
+                || Stream.of("src-uri", "dest-uri")
+                        .anyMatch(key -> get(key) instanceof List<?> uris && uris.size() > MAX_URIS_OF_VERSION_6)
+                || isAdjusted(DELAY, MAX_DELAY_SECONDS)
+                || isAdjusted(PREFETCH, MAX_PREFETCH);
     }
 
     private boolean isAdjusted(String key, long max) {

@@ -19,6 +19,9 @@ public final class TextValues {
      * they still match.
      */
     public static Command.DeclareQueue typed(Command.DeclareQueue declare, Catalog catalog) {
+        if (!catalog.cluster().has(CatalogFeature.QUEUE_CHANGES)) {
+            return declare;
+        }
         FieldTable arguments = declare.arguments();
         String elastic = QueueSetting.ELASTIC.argument();
         VirtualHost vhost = catalog.vhost(declare.vhost());

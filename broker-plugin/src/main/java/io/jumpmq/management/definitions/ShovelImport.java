@@ -1,6 +1,5 @@
 package io.jumpmq.management.definitions;
 
-import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.Shovel;
@@ -40,7 +39,7 @@ final class ShovelImport {
      * definitions file that release 0.2.0 accepted.
      */
     void add(ImportElement element, Fields fields, String importer) {
-        Catalog catalog = plan.catalog();
+
         String vhost = element.vhost();
         if (!vhosts.willExist(vhost)) {
             element.skip("its virtual host does not exist");
@@ -52,7 +51,7 @@ final class ShovelImport {
             boolean discards = plan.isRabbitMqExport() && given.waitsByDefault();
             Shovel shovel = discards ? given.discarding() : given;
             List<String> key = List.of(vhost, shovel.name());
-            shovel.requireAcceptable(catalog.cluster(), shovels.size() - (shovels.contains(key) ? 1 : 0));
+            shovel.requireAcceptable(shovels.size() - (shovels.contains(key) ? 1 : 0));
             ChangeCodec.require(new Change.ShovelSet(shovel));
             checkArguments(element, shovel);
             if (plan.applies()) {

@@ -179,7 +179,7 @@ class AuthoredWeightTest {
         assertThat(record().author()).isEqualTo(Author.OPERATOR);
         assertThatThrownBy(() -> run("ann", fileWeight(2))).hasMessageContaining("finish the upgrade");
 
-        node.run(new Command.AdmitMember(OLDER, AuthoredWeightRules.VERSION));
+        node.run(new Command.AdmitMember(OLDER, CatalogFeature.AUTHORED_WEIGHTS.version()));
         assertThat(record().isUndoneAt(1)).isTrue();
         set("a", 1);
         assertThat(records()).isEmpty();

@@ -69,7 +69,7 @@ class NodeLifecycleTest {
 
     @Test
     void withAnOlderNodeARestartStillDeletesTransientAndUnusedAutoDeleteExchanges() {
-        formCluster(ClusterRecord.NODE_LIFECYCLE - 1);
+        formCluster(CatalogFeature.SHARED_EXCHANGES.version() - 1);
         boundExchange("transient", false, false);
         boundExchange("durable auto-delete", true, true);
         catalog.run(new Command.ReleaseNode(ABSENT.next(0)));
@@ -89,8 +89,8 @@ class NodeLifecycleTest {
     @Test
     void theLogOfAnEarlierReleaseStillDeletesTransientExchangesAtTheOnlyNodesRestart() {
         Member only = new Member(STAYING.node(), "n1", "one", 1, "test");
-        formCluster(ClusterRecord.LASTING_EXCHANGES - 1);
-        catalog.run(new Command.AdmitMember(only, ClusterRecord.LASTING_EXCHANGES - 1));
+        formCluster(CatalogFeature.LASTING_EXCHANGES.version() - 1);
+        catalog.run(new Command.AdmitMember(only, CatalogFeature.LASTING_EXCHANGES.version() - 1));
         boundExchange("transient", false, false);
         catalog.run(new Command.ForgetMember(ABSENT.node()));
         catalog.run(new Command.ReleaseNode(STAYING.next(0)));
@@ -107,9 +107,10 @@ class NodeLifecycleTest {
         catalog.run(new Command.ReleaseNode(STAYING.next(0)));
         Member joining = new Member(ABSENT.node(), "n2", "two", 1, "test");
 
-        assertThatThrownBy(() -> catalog.run(new Command.AdmitMember(joining, ClusterRecord.LASTING_EXCHANGES - 1)))
+        assertThatThrownBy(() ->
+                        catalog.run(new Command.AdmitMember(joining, CatalogFeature.LASTING_EXCHANGES.version() - 1)))
                 .hasMessageContaining("transient exchanges");
-        assertThat(catalog.run(new Command.AdmitMember(joining, ClusterRecord.LASTING_EXCHANGES)))
+        assertThat(catalog.run(new Command.AdmitMember(joining, CatalogFeature.LASTING_EXCHANGES.version())))
                 .isNotEmpty();
     }
 

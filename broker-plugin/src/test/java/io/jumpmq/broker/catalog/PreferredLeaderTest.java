@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class PreferredLeaderTest {
 
-    private final ReplicatedCatalog cluster = new ReplicatedCatalog(4, ClusterRecord.PREFERRED_LEADERS);
+    private final ReplicatedCatalog cluster = new ReplicatedCatalog(4, CatalogFeature.PREFERRED_LEADERS.version());
 
     @BeforeEach
     void declare() {
@@ -123,7 +123,7 @@ class PreferredLeaderTest {
 
     @Test
     void aClusterWithOlderNodesRecordsNoPreferredLeader() {
-        ReplicatedCatalog older = new ReplicatedCatalog(3, ClusterRecord.PREFERRED_LEADERS - 1);
+        ReplicatedCatalog older = new ReplicatedCatalog(3, CatalogFeature.PREFERRED_LEADERS.version() - 1);
         older.quorum("q", 1);
 
         older.down(1);

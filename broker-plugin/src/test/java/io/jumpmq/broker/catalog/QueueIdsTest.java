@@ -60,7 +60,7 @@ class QueueIdsTest {
 
     @Test
     void aNodeThatStartsFromASnapshotChoosesTheSameId() {
-        ReplicatedCatalog cluster = new ReplicatedCatalog(3, ClusterRecord.SPREAD_QUEUE_IDS);
+        ReplicatedCatalog cluster = new ReplicatedCatalog(3, CatalogFeature.SPREAD_QUEUE_IDS.version());
         List.of("work-0", "dead-0", "work-1", "dead-1").forEach(name -> cluster.classic(name, 1));
         cluster.catalog.apply(new Change.QueueDeleted(ReplicatedCatalog.V, "work-1"));
         Catalog restored = ReplicatedCatalog.empty(CatalogObserver.NONE);

@@ -38,7 +38,7 @@ class QueueMovesTest {
     void declare() {
         catalog.catalog.apply(new Change.ClusterFounded(new UUID(1, 1), node(1).node()));
         for (int number = 1; number <= 3; number++) {
-            catalog.run(new Command.AdmitMember(member(number), ClusterRecord.REPLICATION - 1));
+            catalog.run(new Command.AdmitMember(member(number), CatalogFeature.REPLICATION.version() - 1));
             catalog.run(new Command.ReleaseNode(node(number)));
         }
         declare("q", true, false);

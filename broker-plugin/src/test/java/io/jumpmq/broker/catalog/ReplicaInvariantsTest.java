@@ -250,7 +250,7 @@ class ReplicaInvariantsTest {
 
         private Command replaceMember() {
             int added = nextMember++;
-            run(new Command.AdmitMember(ReplicatedCatalog.member(added), ClusterRecord.REPLICATION));
+            run(new Command.AdmitMember(ReplicatedCatalog.member(added), CatalogFeature.REPLICATION.version()));
             run(new Command.ReleaseNode(cluster.next(added)));
             return new Command.ForgetMember(node(members.set(random.nextInt(members.size()), added)));
         }

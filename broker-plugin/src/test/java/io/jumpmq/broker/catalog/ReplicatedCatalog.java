@@ -37,7 +37,7 @@ final class ReplicatedCatalog {
     }
 
     ReplicatedCatalog(int nodes) {
-        this(nodes, ClusterRecord.REPLICATION);
+        this(nodes, CatalogFeature.REPLICATION.version());
     }
 
     static Catalog empty(CatalogObserver observer) {

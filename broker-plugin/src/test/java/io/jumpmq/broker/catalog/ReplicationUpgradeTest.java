@@ -1,6 +1,6 @@
 package io.jumpmq.broker.catalog;
 
-import static io.jumpmq.broker.catalog.ClusterRecord.REPLICATION;
+import static io.jumpmq.broker.catalog.CatalogFeature.REPLICATION;
 import static io.jumpmq.broker.catalog.ReplicatedCatalog.V;
 import static io.jumpmq.broker.catalog.ReplicatedCatalog.node;
 import static io.jumpmq.broker.catalog.ReplicatedCatalog.nodes;
@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 
 /** A cluster enables replication when its last member is upgraded to a version that supports it. */
 class ReplicationUpgradeTest {
-    private final ReplicatedCatalog cluster = new ReplicatedCatalog(3, REPLICATION - 1);
+    private final ReplicatedCatalog cluster = new ReplicatedCatalog(3, REPLICATION.version() - 1);
 
     private void upgrade(int... numbers) {
         for (int number : numbers) {
             cluster.start(number);
-            cluster.admit(number, REPLICATION);
+            cluster.admit(number, REPLICATION.version());
         }
     }
 
@@ -55,7 +55,7 @@ class ReplicationUpgradeTest {
     void theFirstNodesQueuesGetReplicaSetsWhenASecondNodeJoins() {
         ReplicatedCatalog founder = new ReplicatedCatalog(1);
         founder.quorum("q", 1);
-        founder.admit(2, REPLICATION);
+        founder.admit(2, REPLICATION.version());
         assertThat(founder.catalog.replicas().belowTarget(node(1))).containsExactly(founder.queue("q"));
     }
 
@@ -71,7 +71,7 @@ class ReplicationUpgradeTest {
             cluster.run(new Command.StepMove(V, "q", site, step, cluster.catalog.incarnation(node(1))));
         }
         assertThat(cluster.catalog.isRaiseDue()).isTrue();
-        cluster.admit(3, REPLICATION);
+        cluster.admit(3, REPLICATION.version());
         assertThat(cluster.set("q").replicas()).containsExactly(new Replica(node(2), site, 1));
     }
 
@@ -94,9 +94,9 @@ class ReplicationUpgradeTest {
     @Test
     void anOldNodeCannotJoinAClusterWithADelayedExchange() {
         ReplicatedCatalog founder = new ReplicatedCatalog(1);
-        founder.admit(1, REPLICATION);
+        founder.admit(1, REPLICATION.version());
         founder.run(exchange("x-delayed-message"));
-        assertThatThrownBy(() -> founder.admit(2, REPLICATION - 1)).hasMessageContaining("delayed exchanges");
+        assertThatThrownBy(() -> founder.admit(2, REPLICATION.version() - 1)).hasMessageContaining("delayed exchanges");
     }
 
     @Test

@@ -103,7 +103,7 @@ class RingOrderingTest {
         OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
                 .forEach(catalog.catalog::apply);
         catalog.run(new Command.AdmitMember(
-                new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), ClusterRecord.ORDERED_RINGS - 1));
+                new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), CatalogFeature.ORDERED_RINGS.version() - 1));
     }
 
     @Test

@@ -26,7 +26,7 @@ class ZonesTest {
 
     /** One node for each letter, which is its zone; a dash is a node without one. */
     private void form(String zones) {
-        form(zones, ClusterRecord.ZONES);
+        form(zones, CatalogFeature.ZONES.version());
     }
 
     private void form(String zones, int catalogVersion) {
@@ -171,10 +171,11 @@ class ZonesTest {
 
     @Test
     void withOlderNodesThePlacementArgumentIsUnchecked() {
-        cluster = new ReplicatedCatalog(3, ClusterRecord.ZONES - 1);
+        cluster = new ReplicatedCatalog(3, CatalogFeature.ZONES.version() - 1);
         cluster.quorum("q", 1, Map.of("x-member-placement-tag", 7));
-        cluster = new ReplicatedCatalog(1, ClusterRecord.ZONES);
+        cluster = new ReplicatedCatalog(1, CatalogFeature.ZONES.version());
         cluster.run(policy("az", false));
-        assertThatThrownBy(() -> cluster.admit(2, ClusterRecord.ZONES - 1)).hasMessageContaining("upgrade the node");
+        assertThatThrownBy(() -> cluster.admit(2, CatalogFeature.ZONES.version() - 1))
+                .hasMessageContaining("upgrade the node");
     }
 }

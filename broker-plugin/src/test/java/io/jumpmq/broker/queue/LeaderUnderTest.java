@@ -2,8 +2,8 @@ package io.jumpmq.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
@@ -64,7 +64,7 @@ final class LeaderUnderTest {
                         node.broker().operator())));
         node.settle();
         assertThat(declared).isCompleted();
-        node.broker().catalog().apply(new Change.CatalogVersionRaised(ClusterRecord.REPLICATION));
+        node.broker().catalog().apply(new Change.CatalogVersionRaised(CatalogFeature.REPLICATION.version()));
         leaders.beginEpoch(node, epoch, 0);
         run(() ->
                 leader().continueFrom(node.vhost().requireQueue("q").replicas().firstPosition()));

@@ -11,7 +11,6 @@ import io.jumpmq.broker.catalog.DeletionProtection;
 import io.jumpmq.broker.catalog.GroupSize;
 import io.jumpmq.broker.catalog.MemberWeight;
 import io.jumpmq.broker.catalog.OperatorWeightRules;
-import io.jumpmq.broker.catalog.PlacementTag;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
@@ -19,13 +18,13 @@ import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.RetirementEffects;
 import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.Rings;
-import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.TenantOverride;
 import io.jumpmq.broker.catalog.TextValues;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.catalog.upgrade.OldEntries;
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
@@ -97,7 +96,9 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
-        List<Change> decided = RetirementEffects.complete(catalog, command.accept(new Decisions(catalog)));
+        Decisions present = new Decisions(catalog);
+        List<Change> own = OldEntries.decide(catalog, command, one -> one.accept(present));
+        List<Change> decided = RetirementEffects.complete(catalog, own);
         List<Change> changes = RingWaitDecisions.complete(catalog, decided);
         changes.forEach(ChangeCodec::require);
         return changes;
@@ -112,13 +113,13 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> declareExchange(Command.DeclareExchange command) {
         requireAlive(command.connection());
-        return topology.declareExchange(vhost(command), command, catalog.cluster());
+        return topology.declareExchange(vhost(command), command);
     }
 
     @Override
     public List<Change> redeclareExchange(Command.RedeclareExchange command) {
         requireAlive(command.declaration().connection());
-        return topology.redeclareExchange(vhost(command), command.declaration(), catalog.cluster());
+        return topology.redeclareExchange(vhost(command), command.declaration());
     }
 
     @Override
@@ -128,10 +129,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> declareQueue(Command.DeclareQueue given) {
-        // While the cluster has an older member, the proposer has converted the texts; see CatalogActor.
-        Command.DeclareQueue command =
-                catalog.cluster().allKnow(ClusterRecord.QUEUE_CHANGES) ? TextValues.typed(given, catalog) : given;
-        List<Change> raised = UnlimitedDeliveries.requireKnown(command, catalog.cluster());
+        Command.DeclareQueue command = TextValues.typed(given, catalog);
         requireAlive(command.connection());
         VirtualHost vhost = vhost(command);
         List<Change> declared = new ArrayList<>();
@@ -141,17 +139,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
             declared.addAll(locator.place(
                     queue.with(queue.arguments(), queue.elastic(), queue.tenants(), texts), vhost.policies(), command));
         }
-        return followedBy(List.copyOf(declared), raised);
-    }
-
-    /**
-     * Returns a command's changes followed by {@code raised}, the changes that raise the catalog version. A command
-     * that changes nothing does not raise the version either.
-     */
-    private static List<Change> followedBy(List<Change> changes, List<Change> raised) {
-        return changes.isEmpty() || raised.isEmpty()
-                ? changes
-                : Stream.concat(changes.stream(), raised.stream()).toList();
+        return List.copyOf(declared);
     }
 
     @Override
@@ -184,7 +172,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> endWaits(Command.EndWaits command) {
-        return RingWaitEndings.finish(vhost(command), command, catalog.cluster());
+        return RingWaitEndings.finish(vhost(command), command);
     }
 
     @Override
@@ -199,7 +187,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> releaseRing(Command.ReleaseRing command) {
-        return RingWaitEndings.release(vhost(command), command.exchange(), catalog.cluster());
+        return RingWaitEndings.release(vhost(command), command.exchange());
     }
 
     @Override
@@ -237,12 +225,11 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> setWeights(Command.SetWeights command) {
         List<Change> decided = Rings.setWeights(vhost(command), command);
-        return concat(decided, OperatorWeightRules.set(vhost(command), command, decided, catalog.cluster()));
+        return concat(decided, OperatorWeightRules.set(vhost(command), command, decided));
     }
 
     @Override
     public List<Change> pinWeights(Command.PinWeights command) {
-        RingUpgrade.requireProposable(command, catalog); // An older node may have joined since it was proposed.
         return OperatorWeightRules.pin(vhost(command), command);
     }
 
@@ -254,14 +241,13 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     /** {@link AuthoredWeightRules} adds its only change. */
     @Override
     public List<Change> recordWeight(Command.RecordWeight command) {
-        RingUpgrade.requireProposable(command, catalog);
         return List.of();
     }
 
     @Override
     public List<Change> restoreRing(Command.RestoreRing command) {
         List<Change> decided = Rings.restore(vhost(command), command);
-        return concat(decided, OperatorWeightRules.restore(vhost(command), command, decided, catalog.cluster()));
+        return concat(decided, OperatorWeightRules.restore(vhost(command), command, decided));
     }
 
     private static List<Change> concat(List<Change> first, List<Change> second) {
@@ -277,7 +263,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> advanceRetirement(Command.AdvanceRetirement command) {
-        return RetirementRules.advance(vhost(command), command, catalog.cluster());
+        return RetirementRules.advance(vhost(command), command);
     }
 
     @Override
@@ -290,9 +276,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
         Policy policy = command.policy();
         GroupSize.requireValid(policy, catalog.cluster());
         Policy existing = vhost(command).policy(policy.name(), policy.operator());
-        return followedBy(
-                policy.equals(existing) ? List.of() : List.of(new Change.PolicySet(command.vhost(), policy)),
-                UnlimitedDeliveries.requireKnown(command, catalog.cluster()));
+        return policy.equals(existing) ? List.of() : List.of(new Change.PolicySet(command.vhost(), policy));
     }
 
     @Override
@@ -418,14 +402,6 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> admitMember(Command.AdmitMember command) {
-        ElasticUpgrade.requireAdmissible(command, catalog);
-        OptionUpgrade.requireAdmissible(command, catalog);
-        DeletionProtection.requireAdmissible(command, catalog);
-        Shovel.requireAdmissible(command, catalog);
-        OrderingRules.requireAdmissible(command, catalog);
-        RingUpgrade.requireAdmissible(command, catalog);
-        holding.requireAdmissible(command);
-        PlacementTag.requireAdmissible(command, catalog);
         return lifecycle.admit(command);
     }
 
@@ -437,7 +413,7 @@ public final class Decisions implements Command.Visitor<List<Change>> {
     @Override
     public List<Change> forgetMember(Command.ForgetMember command) {
         List<Change> changes = lifecycle.forget(command.node());
-        return followedBy(changes, holding.replace(changes, command.node()));
+        return concat(changes, holding.replace(changes, command.node()));
     }
 
     @Override
@@ -471,7 +447,6 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     @Override
     public List<Change> setVhostProtection(Command.SetVhostProtection command) {
-        DeletionProtection.requireSupported(catalog.cluster());
         return command.isProtected() == vhost(command).isProtected()
                 ? List.of()
                 : List.of(new Change.VhostProtectionSet(command.vhost(), command.isProtected()));

@@ -2,7 +2,6 @@ package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.HoldingNames;
 import io.jumpmq.broker.catalog.QueueArguments;
@@ -93,18 +92,5 @@ final class HoldingQueues {
             }
         }
         return added;
-    }
-
-    /**
-     * Refuses an older node if delayed exchanges exist. It would treat a holding queue as an ordinary one, and could
-     * not route to it.
-     */
-    void requireAdmissible(Command.AdmitMember command) {
-        if (command.catalogVersion() < ClusterRecord.REPLICATION
-                && catalog.vhosts().stream()
-                        .flatMap(vhost -> vhost.queues().stream())
-                        .anyMatch(QueueRecord::isHolding)) {
-            throw AdmissionRefusal.unsupported(command, "delayed exchanges");
-        }
     }
 }

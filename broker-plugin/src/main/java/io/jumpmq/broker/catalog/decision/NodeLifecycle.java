@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
@@ -10,6 +11,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Removal;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.catalog.upgrade.OldLifecycle;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
@@ -24,13 +26,12 @@ import java.util.function.Predicate;
  * Decides what is deleted when a connection or a node goes away. Changes nothing.
  *
  * <table>
- *   <caption>From {@link ClusterRecord#NODE_LIFECYCLE} on</caption>
+ *   <caption>What each event deletes</caption>
  *   <tr><th>event<th>deleted
  *   <tr><td>a connection closes or is evicted<td>its exclusive queues
- *   <tr><td>a node stays unreachable<td>its temporary queues, from {@link ClusterRecord#QUEUE_EVICTION} on
+ *   <tr><td>a node stays unreachable<td>its temporary queues
  *   <tr><td>a node stops or starts again<td>its exclusive and transient queues
  *   <tr><td>a node is forgotten<td>its replicas, and the queues that have no other
- *   <tr><td>the only node starts again<td>transient exchanges, before {@link ClusterRecord#LASTING_EXCHANGES}
  * </table>
  */
 final class NodeLifecycle {
@@ -90,20 +91,12 @@ final class NodeLifecycle {
         if (hasStarted(now)) {
             return List.of();
         }
-        boolean endsExchanges = !catalog.cluster().allKnow(ClusterRecord.LASTING_EXCHANGES);
-        boolean isOnlyNode = catalog.cluster().size() == 1;
-        List<Change> changes = exchangesBelongToTheirNode()
-                ? endBefore(
-                        now,
-                        new Removal(),
-                        exchange -> endsExchanges && exchange.home().endedBefore(now))
-                : endBefore(
-                        now,
-                        catalog.cluster().version() >= ClusterRecord.QUEUE_EVICTION
-                                ? Removal.keepingAwaitedExchanges()
-                                : Removal.keepingDurableExchanges(),
-                        exchange ->
-                                endsExchanges && isOnlyNode && !exchange.home().equals(now));
+        ClusterRecord cluster = catalog.cluster();
+        Removal removal = cluster.founded() == null ? new Removal() : Removal.keepingAwaitedExchanges();
+        List<Change> changes = endBefore(
+                now,
+                OldLifecycle.removalAtStart(cluster, removal),
+                exchange -> OldLifecycle.endsAtStart(cluster, exchange, now));
         changes.add(new Change.NodeStarted(now));
         if (catalog.cluster().replicates()) {
             changes.addAll(cleared(now.node())
@@ -114,7 +107,7 @@ final class NodeLifecycle {
         return changes;
     }
 
-    /** Deletes the transient queues of the incarnations before {@code next}, and the transient exchanges that match. */
+    /** Deletes the transient queues of the incarnations before {@code next}, and the exchanges that match. */
     private List<Change> endBefore(Incarnation next, Removal removal, Predicate<ExchangeRecord> ends) {
         List<Change> staying = new ArrayList<>();
         for (VirtualHost vhost : catalog.inOrder()) {
@@ -122,7 +115,7 @@ final class NodeLifecycle {
                     .filter(queue -> queue.endsBefore(next))
                     .forEach(removal::queue);
             staying.addAll(QueueMoves.withoutEnded(vhost, next));
-            removeTransient(vhost, ends, removal);
+            remove(vhost, ends, removal);
         }
         List<Change> changes = removal.changes();
         changes.addAll(staying);
@@ -134,30 +127,7 @@ final class NodeLifecycle {
     }
 
     List<Change> admit(Command.AdmitMember command) {
-        if (command.catalogVersion() < ClusterRecord.LASTING_EXCHANGES && hasKeptTransientExchanges()) {
-            throw AdmissionRefusal.unsupported(command, "transient exchanges that have survived a restart");
-        }
-        return withFirstReplicas(catalog.cluster().admit(command, versionCeiling()), queue -> true);
-    }
-
-    /** An older node would delete such exchanges when it replays the only node's restart. */
-    private boolean hasKeptTransientExchanges() {
-        return catalog.cluster().size() == 1
-                && catalog.cluster().allKnow(ClusterRecord.LASTING_EXCHANGES)
-                && catalog.vhosts().stream()
-                        .flatMap(vhost -> vhost.exchanges().stream())
-                        .anyMatch(exchange -> !exchange.durable()
-                                && !exchange.home()
-                                        .equals(catalog.incarnation(
-                                                exchange.home().node())));
-    }
-
-    /**
-     * The highest catalog version that the cluster may switch to now. Replication must wait for a queue move that an
-     * older release began, because that queue has messages on two nodes, which no replica set can describe.
-     */
-    private int versionCeiling() {
-        return catalog.replicas().hasOldMoves() ? ClusterRecord.REPLICATION - 1 : Integer.MAX_VALUE;
+        return withFirstReplicas(catalog.cluster().admit(command, catalog.versionCeiling()), queue -> true);
     }
 
     /**
@@ -184,7 +154,7 @@ final class NodeLifecycle {
     static boolean beginReplication(List<Change> changes) {
         return changes.stream()
                 .anyMatch(change -> change instanceof Change.CatalogVersionRaised raised
-                        && raised.version() >= ClusterRecord.REPLICATION);
+                        && raised.version() >= CatalogFeature.REPLICATION.version());
     }
 
     private static boolean isOnlyOn(NodeId node, QueueRecord queue) {
@@ -204,9 +174,7 @@ final class NodeLifecycle {
                     .filter(queue -> isOnlyOn(node, queue))
                     .forEach(removal::queue);
             staying.addAll(QueueMoves.without(vhost, node));
-            if (exchangesBelongToTheirNode()) {
-                removeTransient(vhost, exchange -> exchange.home().node().equals(node), removal);
-            }
+            remove(vhost, exchange -> OldLifecycle.endsWithMember(catalog.cluster(), exchange, node), removal);
         }
         List<Change> changes = removal.changes();
         changes.addAll(staying);
@@ -215,22 +183,12 @@ final class NodeLifecycle {
                     .editAll(queue -> !isOnlyOn(node, queue), draft -> draft.forgotten(node))
                     .changes());
         }
-        changes.addAll(
-                withFirstReplicas(catalog.cluster().forget(node, versionCeiling()), queue -> !isOnlyOn(node, queue)));
+        changes.addAll(withFirstReplicas(
+                catalog.cluster().forget(node, catalog.versionCeiling()), queue -> !isOnlyOn(node, queue)));
         return changes;
     }
 
-    private static void removeTransient(VirtualHost vhost, Predicate<ExchangeRecord> ends, Removal removal) {
-        vhost.exchangesInOrder().stream()
-                .filter(exchange -> !exchange.durable() && ends.test(exchange))
-                .forEach(removal::exchange);
-    }
-
-    /**
-     * Whether transient exchanges belong to the node on which they were declared. That is so on a standalone node, and
-     * in a cluster below {@link ClusterRecord#NODE_LIFECYCLE}.
-     */
-    private boolean exchangesBelongToTheirNode() {
-        return catalog.cluster().version() < ClusterRecord.NODE_LIFECYCLE;
+    private static void remove(VirtualHost vhost, Predicate<ExchangeRecord> ends, Removal removal) {
+        vhost.exchangesInOrder().stream().filter(ends).forEach(removal::exchange);
     }
 }

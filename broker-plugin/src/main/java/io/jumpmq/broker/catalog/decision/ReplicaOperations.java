@@ -1,6 +1,7 @@
 package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.replica.NodeAvailability;
@@ -20,9 +21,6 @@ import java.util.function.Consumer;
  * valid one to a {@link ReplicaDraft}.
  */
 final class ReplicaOperations {
-    /** Once all members know this catalog version, a move keeps a queue's replicas spread over zones. */
-    private static final int ZONED_MOVES = 6;
-
     private final Catalog catalog;
 
     ReplicaOperations(Catalog catalog) {
@@ -105,7 +103,7 @@ final class ReplicaOperations {
      */
     private NodeId replacedBy(NodeId target, QueueRecord queue, ReplicaSet set) {
         NodeId leader = set.leader().node();
-        if (!catalog.cluster().allKnow(ZONED_MOVES)) {
+        if (!catalog.cluster().has(CatalogFeature.ZONED_MOVES)) {
             return leader;
         }
         List<NodeId> withTarget = new ArrayList<>(set.nodes());

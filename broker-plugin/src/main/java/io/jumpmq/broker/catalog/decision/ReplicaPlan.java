@@ -1,8 +1,8 @@
 package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ReplicaRequest;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -115,7 +115,7 @@ final class ReplicaPlan {
     }
 
     boolean knowsPreferredLeaders() {
-        return catalog.cluster().version() >= ClusterRecord.PREFERRED_LEADERS;
+        return catalog.cluster().has(CatalogFeature.PREFERRED_LEADERS);
     }
 
     /** How many queues a node will lead. */

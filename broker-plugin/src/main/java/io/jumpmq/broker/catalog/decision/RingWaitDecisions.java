@@ -1,12 +1,12 @@
 package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.RetirementRules;
 import io.jumpmq.broker.catalog.RingDraft;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.RingWaits;
@@ -82,7 +82,7 @@ final class RingWaitDecisions {
 
     /** Returns a command's changes, followed by the changes of waits that they cause. */
     static List<Change> complete(Catalog catalog, List<Change> changes) {
-        if (!catalog.cluster().allKnow(ClusterRecord.ORDERED_RINGS)) {
+        if (!catalog.cluster().has(CatalogFeature.ORDERED_RINGS)) {
             return changes;
         }
         Map<String, RingWaitDecisions> byVhost = new TreeMap<>();
@@ -108,7 +108,7 @@ final class RingWaitDecisions {
             }
         }
         boolean isRemoval = changes.stream().allMatch(Change.Shrinking.class::isInstance);
-        boolean mayGroup = catalog.cluster().allKnow(ClusterRecord.BOUNDED_WAITS);
+        boolean mayGroup = catalog.cluster().has(CatalogFeature.BOUNDED_WAITS);
         List<Change> all = new ArrayList<>(changes);
         byVhost.values().forEach(decisions -> decisions.addTo(all, isRemoval, mayGroup));
         return all;
@@ -130,7 +130,7 @@ final class RingWaitDecisions {
 
     private void deleteRing(String exchange, ClusterRecord cluster) {
         rings.remove(exchange);
-        if (cluster.allKnow(RetirementRules.COMPLETE_VERSION)) {
+        if (cluster.has(CatalogFeature.LASTING_RETIREMENTS)) {
             outlasting.addAll(ringWaits.of(exchange));
         }
     }

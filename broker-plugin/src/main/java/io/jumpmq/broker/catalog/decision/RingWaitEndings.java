@@ -1,7 +1,6 @@
 package io.jumpmq.broker.catalog.decision;
 
 import io.jumpmq.broker.catalog.Change;
-import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.LostOrder;
@@ -24,9 +23,9 @@ import java.util.Set;
 final class RingWaitEndings {
     private RingWaitEndings() {}
 
-    static List<Change> finish(VirtualHost vhost, Command.EndWaits command, ClusterRecord cluster) {
+    static List<Change> finish(VirtualHost vhost, Command.EndWaits command) {
         List<RingWait> finished = upTo(vhost, command.queueId(), command.epoch());
-        return finished.size() > 1 && cluster.allKnow(ClusterRecord.BOUNDED_WAITS)
+        return finished.size() > 1
                 ? List.of(new Change.WaitsEnded(vhost.name(), command.queueId(), command.epoch()))
                 : finished.stream().map(ringWait -> end(vhost, ringWait)).toList();
     }
@@ -41,12 +40,9 @@ final class RingWaitEndings {
         return giveUp(vhost, causes);
     }
 
-    static List<Change> release(VirtualHost vhost, String exchange, ClusterRecord cluster) {
+    static List<Change> release(VirtualHost vhost, String exchange) {
         Rings.require(vhost, exchange);
         List<RingWait> released = vhost.ringWaits().of(exchange);
-        if (!cluster.allKnow(ClusterRecord.BOUNDED_WAITS)) {
-            return released.stream().map(ringWait -> end(vhost, ringWait)).toList();
-        }
         Map<RingWait, Cause> causes = new LinkedHashMap<>();
         released.forEach(ringWait -> causes.put(ringWait, Cause.RELEASED));
         return giveUp(vhost, causes);

@@ -3,6 +3,7 @@ package io.jumpmq.broker.catalog.decision;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
@@ -68,7 +69,7 @@ public final class ShovelBindings {
             Catalog before, List<Change> changes, Supplier<Catalog> rehearsal, Incarnation self) {
         Touched touched = Touched.by(changes);
         if (touched.isEmpty()
-                || !before.cluster().allKnow(Shovel.LASTING_BUFFERS)
+                || !before.cluster().has(CatalogFeature.LASTING_BUFFERS)
                 || Stream.concat(touched.shovels.stream(), before.shovels().stream())
                         .noneMatch(touched::affects)) {
             return List.of();

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 record ShovelDecisions(Catalog catalog) {
     List<Change> set(Shovel shovel) {
         Shovel existing = catalog.requireVhost(shovel.vhost()).shovel(shovel.name());
-        shovel.requireAcceptable(catalog.cluster(), catalog.shovels().size() - (existing == null ? 0 : 1));
+        shovel.requireAcceptable(catalog.shovels().size() - (existing == null ? 0 : 1));
         Shovel stored = shovel.asStored(catalog);
         return stored.equals(existing)
                 ? List.of()
@@ -33,9 +33,7 @@ record ShovelDecisions(Catalog catalog) {
     /** Removes an administrator who is being deleted from the shovels that record them, which then keep running. */
     List<Change> release(String user) {
         return catalog.shovels().stream()
-                .filter(shovel -> catalog.cluster().allKnow(Shovel.LASTING_BUFFERS)
-                        && shovel.user().equals(user)
-                        && shovel.isOfAdministrator(catalog))
+                .filter(shovel -> shovel.user().equals(user) && shovel.isOfAdministrator(catalog))
                 .<Change>map(
                         shovel -> new Change.ShovelSet(new Shovel(shovel.vhost(), shovel.name(), "", shovel.value())))
                 .toList();
@@ -60,10 +58,7 @@ record ShovelDecisions(Catalog catalog) {
 
     List<Change> recordOffset(Shovel shovel, long offset) {
         Shovel stored = shovel.replaced(catalog);
-        return stored != null
-                        && Shovel.recordsOffsets(catalog.cluster())
-                        && stored.hasSourceOf(shovel)
-                        && !stored.offset().equals(OptionalLong.of(offset))
+        return stored != null && stored.hasSourceOf(shovel) && !stored.offset().equals(OptionalLong.of(offset))
                 ? List.of(new Change.ShovelSet(stored.withOffset(offset)))
                 : List.of();
     }

@@ -1,8 +1,11 @@
 package io.jumpmq.broker.catalog.decision;
 
+import io.jumpmq.broker.catalog.ArgumentChecks;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.DelayedExchange;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.ExchangeTypes;
@@ -10,11 +13,12 @@ import io.jumpmq.broker.catalog.HoldingNames;
 import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.QueueSetting;
 import io.jumpmq.broker.catalog.Redeclarations;
 import io.jumpmq.broker.catalog.Removal;
+import io.jumpmq.broker.catalog.RingSettings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.BindingRecord;
+import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.plugin.ExchangeType;
@@ -26,6 +30,7 @@ import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** Turns the commands about the exchanges, queues and bindings of a virtual host into changes. It changes no state. */
 final class Topology {
@@ -39,21 +44,19 @@ final class Topology {
         this.types = types;
     }
 
-    List<Change> declareExchange(VirtualHost vhost, Command.DeclareExchange declare, ClusterRecord cluster) {
+    List<Change> declareExchange(VirtualHost vhost, Command.DeclareExchange declare) {
         ExchangeType type = types.require(declare.type());
         ExchangeRecord existing = vhost.exchange(declare.name());
-        OrderingRules.requireDeclarable(declare, existing, cluster);
+        OrderingRules.requireDeclarable(declare, existing);
         if (existing != null) {
             Inequivalence.require(declare.type(), existing.type(), "type", existing);
             Inequivalence.require(declare.durable(), existing.durable(), "durable", existing);
             Inequivalence.require(declare.autoDelete(), existing.autoDelete(), "auto_delete", existing);
             Inequivalence.require(declare.internal(), existing.internal(), "internal", existing);
             Inequivalence.require(declare.arguments(), existing.arguments(), List.of("alternate-exchange"), existing);
-            RingUpgrade.requireSameSeed(declare, existing, cluster);
-            boolean mayLackQueue = existing.isDelayed() && cluster.allKnow(ClusterRecord.REPLICATION);
-            return mayLackQueue ? holding.declare(vhost, declare) : List.of();
+            requireSameSeed(declare, existing);
+            return existing.isDelayed() ? holding.declare(vhost, declare) : List.of();
         }
-        ExchangeTypes.requireKnown(type, cluster);
         requireShort("exchange name", declare.name());
         if (declare.name().startsWith(RESERVED)) {
             throw new AmqpException(
@@ -70,7 +73,7 @@ final class Topology {
                 declare.internal(),
                 declare.arguments(),
                 declare.connection().node(),
-                RingUpgrade.isSeeded(declare, cluster));
+                isSeeded(declare));
         accept(() -> type.create(ExchangeTypes.wanted(declared)));
         if (!types.delays(declare.type())) {
             return List.of(declared);
@@ -82,13 +85,32 @@ final class Topology {
         return changes;
     }
 
+    /** Whether the {@code hash-seed} of a new exchange takes effect. Only then is it validated. */
+    private static boolean isSeeded(Command.DeclareExchange declare) {
+        return DelayedExchange.routingType(declare.type(), declare.arguments()).equals(ConsistentHashExchange.NAME)
+                && RingSettings.asksForSeed(declare.arguments())
+                && !declare.ignoresSeed();
+    }
+
+    /** A declaration of an existing ring may omit its seed, but not change it. An ignored seed is not compared. */
+    private static void requireSameSeed(Command.DeclareExchange declare, ExchangeRecord existing) {
+        String seed = ConsistentHashExchange.SEED;
+        if (existing.hasRing()
+                && !existing.ignoresSeed()
+                && declare.arguments().has(seed)
+                && !ConsistentHashExchange.seed(declare.arguments().get(seed))
+                        .equals(OptionalLong.of(existing.seed()))) {
+            Inequivalence.require(declare.arguments(), existing.arguments(), List.of(seed), existing);
+        }
+    }
+
     /** Another command may have come first, so the exchange may no longer be the one that the proposer saw. */
-    List<Change> redeclareExchange(VirtualHost vhost, Command.DeclareExchange declare, ClusterRecord cluster) {
+    List<Change> redeclareExchange(VirtualHost vhost, Command.DeclareExchange declare) {
         ExchangeRecord existing = vhost.exchange(declare.name());
         if (existing == null || existing.durable() || !existing.type().equals(declare.type())) {
-            return declareExchange(vhost, declare, cluster);
+            return declareExchange(vhost, declare);
         }
-        OrderingRules.requireDeclarable(declare, null, cluster);
+        OrderingRules.requireDeclarable(declare, null);
         requireName(declare, "alternate-exchange");
         return existing.redeclaredBy(declare);
     }
@@ -129,7 +151,6 @@ final class Topology {
 
     List<Change.QueueDeclared> declareQueue(
             VirtualHost vhost, Command.DeclareQueue declare, long id, ClusterRecord cluster) {
-        boolean knowsElastic = ElasticUpgrade.isComplete(cluster);
         QueueRecord existing = vhost.queue(declare.name());
         if (existing != null) {
             existing.requireAccess(declare.connection());
@@ -138,13 +159,14 @@ final class Topology {
             if (declare.exclusive() != existing.isExclusive()) {
                 throw existing.locked();
             }
-            Redeclarations.requireEquivalent(declare.arguments(), existing, cluster, knowsElastic);
+            Redeclarations.requireEquivalent(declare.arguments(), existing, cluster);
             return List.of();
         }
         requireShort("queue name", declare.name());
         if (declare.name().isEmpty()) {
             throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "a queue needs a name");
         }
+        boolean knowsElastic = cluster.has(CatalogFeature.ELASTIC_QUEUES);
         if (knowsElastic && HoldingNames.exchangeOf(declare.name(), declare.arguments()) != null) {
             throw new AmqpException(
                     ReplyCode.ACCESS_REFUSED, "queue name '" + declare.name() + "' contains reserved prefix 'amq.*'");
@@ -161,11 +183,9 @@ final class Topology {
                 declare.exclusive() ? declare.connection() : null,
                 declare.arguments(),
                 isElastic,
-                isElastic
-                        && cluster.allKnow(QueueSetting.TENANTS_VERSION)
-                        && QueueArguments.asksForTenants(declare.arguments()));
+                isElastic && cluster.has(CatalogFeature.TENANTS) && QueueArguments.asksForTenants(declare.arguments()));
 
-        OptionUpgrade.requireValid(declared, cluster);
+        ArgumentChecks.requireValid(declared, cluster);
         return List.of(declared);
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.catalog.decision;
 
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.EffectivePolicy;
 import io.jumpmq.broker.catalog.PlacementTag;
@@ -25,7 +26,7 @@ public final class Zones {
     Zones(ClusterRecord cluster, FieldTable arguments, EffectivePolicy policy, NodeId leader) {
         String named = PlacementTag.of(arguments, policy, cluster.tagsOf(leader));
         this.cluster = cluster;
-        this.tag = named.isEmpty() || cluster.version() < ClusterRecord.ZONES ? null : named;
+        this.tag = named.isEmpty() || !cluster.replicates() || !cluster.has(CatalogFeature.ZONES) ? null : named;
     }
 
     /** Returns the zones for an existing queue. */
