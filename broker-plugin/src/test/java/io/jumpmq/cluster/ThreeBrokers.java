@@ -170,27 +170,6 @@ public final class ThreeBrokers {
         listeners.add(listener);
     }
 
-    /**
-     * Makes the queue lanes that open from now on announce this protocol version, and makes all skip the extension with
-     * a consumer's concurrency, as releases up to 0.4.0 do.
-     */
-    public void speakQueueProtocol(int version) {
-        int hello = 1;
-        int concurrency = 4;
-        cluster.links().filterExtensions((extension, content) -> {
-            if (extension != hello || content.readableBytes() != Integer.BYTES) {
-                return extension != concurrency;
-            }
-            content.setInt(content.readerIndex(), version);
-            return true;
-        });
-    }
-
-    /** Undoes {@link #speakQueueProtocol}. */
-    public void speakCurrentQueueProtocol() {
-        cluster.links().filterExtensions((extension, content) -> true);
-    }
-
     public long nowMillis() {
         return cluster.nowMillis();
     }

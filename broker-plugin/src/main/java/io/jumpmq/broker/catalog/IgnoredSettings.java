@@ -55,10 +55,6 @@ public final class IgnoredSettings {
         return ignored;
     }
 
-    public static List<IgnoredSetting> of(ExchangeRecord exchange, ClusterRecord cluster) {
-        return of(exchange);
-    }
-
     /**
      * Returns an exchange's ignored arguments and policy keys. Queue keys in a policy for all objects are expected, and
      * are not reported.

@@ -12,7 +12,6 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
 import io.jumpmq.broker.queue.port.Fetched;
-import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Publication;
 import io.jumpmq.broker.queue.port.PublishOutcome;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -80,7 +79,7 @@ public final class FailoverQueue implements QueuePort {
             noteUp();
         }
         boolean isAwaited = next.isReplicated() && (isNewEpoch || (next.awaitsHandOver() && !before.awaitsHandOver()));
-        BitSet loops = isAwaited ? awaitedLoops(next.port()) : usingLoops();
+        BitSet loops = isAwaited ? awaitedLoops() : usingLoops();
         for (int index = loops.nextSetBit(0); index >= 0; index = loops.nextSetBit(index + 1)) {
             Origins.OriginLoop origin = origins.loops().get(index);
             origin.loop.submit(
@@ -97,11 +96,9 @@ public final class FailoverQueue implements QueuePort {
     }
 
     /** The loops whose resumptions a leader needs from this node before it delivers, or transfers the leadership. */
-    private BitSet awaitedLoops(LeaderPort leader) {
+    private BitSet awaitedLoops() {
         BitSet loops = usingLoops();
-        if (leader.awaitsAllLoops()) {
-            loops.set(0, byLoop.length());
-        } else if (loops.isEmpty()) {
+        if (loops.isEmpty()) {
             loops.set((int) (record.id() % byLoop.length()));
         }
         return loops;

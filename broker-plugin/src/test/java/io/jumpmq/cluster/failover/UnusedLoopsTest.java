@@ -66,10 +66,8 @@ class UnusedLoopsTest extends FailoverScenario {
                 .isZero();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {6, 7, 8})
-    void aNewLeaderOfAnyVersionNeedNotAskForResumptions(int version) {
-        cluster.speakQueueProtocol(version);
+    @Test
+    void aNewLeaderNeedNotAskForResumptions() {
         cluster.declareQuorum(Q, Map.of());
         cluster.run(2_000);
         RecordingClient publisher = connect().confirming();

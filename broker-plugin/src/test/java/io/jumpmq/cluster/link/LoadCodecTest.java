@@ -22,7 +22,7 @@ class LoadCodecTest {
 
         LoadCodec.write(bytes, load);
 
-        assertThat(bytes.getByte(0) & 3).as("what 1.0.0 reads").isEqualTo(2);
+        assertThat(bytes.getByte(0) & 3).as("the alarms").isEqualTo(2);
         assertThat(LoadCodec.read(bytes)).isEqualTo(load);
     }
 

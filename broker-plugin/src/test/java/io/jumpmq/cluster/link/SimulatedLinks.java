@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
@@ -39,7 +38,6 @@ public final class SimulatedLinks {
     private static final String NOBODY = "connection refused";
 
     private final Simulation simulation;
-    private BiPredicate<Integer, ByteBuf> extensionFilter = (extension, content) -> true;
     private final SimulatedNetwork network;
     private final SplittableRandom random;
 
@@ -122,14 +120,6 @@ public final class SimulatedLinks {
     /** The number of lanes, including half-open ones. */
     public int open() {
         return connections.size();
-    }
-
-    /**
-     * Sets a filter that may change the content of each {@linkplain Lane#extend extension message}, and drops it by
-     * returning false.
-     */
-    public void filterExtensions(BiPredicate<Integer, ByteBuf> filter) {
-        extensionFilter = filter;
     }
 
     private record Route(Object peer, Links.Service service) {}
@@ -439,11 +429,7 @@ public final class SimulatedLinks {
 
         @Override
         public void extend(int extension, ByteBuf content) {
-            carry(content, (other, arrived) -> {
-                if (extensionFilter.test(extension, arrived)) {
-                    other.handler.extended(extension, arrived);
-                }
-            });
+            carry(content, (other, arrived) -> other.handler.extended(extension, arrived));
         }
 
         private void carry(ByteBuf content, BiConsumer<End, ByteBuf> arrival) {

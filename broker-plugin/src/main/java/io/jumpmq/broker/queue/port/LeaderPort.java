@@ -39,11 +39,6 @@ public interface LeaderPort extends QueuePort {
      */
     void resume(Loop from, Resumption resumption, Receiver<QueueReply<Resumed>> answer);
 
-    /** Whether the leader ignores {@link Resumption#loops} and waits for every loop, as releases up to 0.5.0 do. */
-    default boolean awaitsAllLoops() {
-        return false;
-    }
-
     /**
      * Enqueues a message at most once, and answers with {@link Publication#answer}. The leader compares the publish's
      * number with the highest number that it has seen from this origin:

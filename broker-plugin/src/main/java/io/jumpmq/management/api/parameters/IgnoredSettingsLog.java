@@ -110,7 +110,7 @@ public final class IgnoredSettingsLog implements BrokerListener {
     }
 
     private void check(ExchangeRecord exchange) {
-        report(exchange.vhost(), exchange, IgnoredSettings.of(exchange, catalog.cluster()));
+        report(exchange.vhost(), exchange, IgnoredSettings.of(exchange));
         reportConflicts(exchange.vhost(), PolicyConflict.of(exchange));
     }
 

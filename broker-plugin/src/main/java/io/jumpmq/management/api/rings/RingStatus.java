@@ -140,9 +140,7 @@ final class RingStatus {
     }
 
     private Optional<List<StatusDocument.Ignored>> ignoredSettings(ExchangeRecord ring) {
-        List<StatusDocument.Ignored> all = IgnoredSettings.of(
-                        ring, node.broker().catalog().cluster())
-                .stream()
+        List<StatusDocument.Ignored> all = IgnoredSettings.of(ring).stream()
                 .map(one -> new StatusDocument.Ignored(one.key(), one.policy(), one.reason()))
                 .toList();
         return all.isEmpty() ? Optional.empty() : Optional.of(all);
