@@ -138,7 +138,7 @@ final class BrokerRecovery {
         }
         broker.traceIn(formats(settings).get(0));
         broker.commands().awaitAll(settings.cluster != null && settings.cluster.awaitsAll());
-        broker.commands().spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
+        broker.commands().queueDefaults().spreadQueues(settings.cluster != null && settings.cluster.spreadsQueues());
         try {
             recover(settings, broker, store, cluster, report);
         } catch (IOException | RuntimeException | Error e) {

@@ -239,7 +239,7 @@ public final class ClusterMembership implements Membership {
     public void begin(Broker broker, ClientConnections connections, BooleanSupplier isDrained, StartReport report)
             throws IOException {
         PendingStart start = store.awaitAdmission();
-        broker.commands().replicateQueues(settings.replication().groupSize());
+        broker.commands().queueDefaults().replicateQueues(settings.replication().groupSize());
         queues.replicas().limitCatchUp(settings.replication().catchUpBytesPerSecond());
         WarmUp.run();
         // Do this before any link opens, because a peer can address this node's queues as soon as it is linked.
