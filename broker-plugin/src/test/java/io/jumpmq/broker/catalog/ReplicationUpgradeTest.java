@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.replica.QueueMove;
 import io.jumpmq.broker.catalog.replica.QueueSite;
 import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.catalog.replica.ReplicaSet;
+import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.value.FieldTable;
 import java.util.List;
 import java.util.Map;
@@ -113,6 +114,21 @@ class ReplicationUpgradeTest {
         assertThat(holding).isSameAs(cluster.queue(lost.name())).isNotSameAs(lost);
         assertThat(holding.replicas().nodes()).isEqualTo(nodes(2));
         assertThat(holding.targetReplicas()).isEqualTo(3);
+    }
+
+    @Test
+    void anAutoDeleteDelayedExchangeEndsWithTheLastQueueOfAForgottenNode() {
+        upgrade(1, 2, 3);
+        ConnectionId operator = cluster.catalog.incarnation(node(1)).operator();
+        FieldTable direct = FieldTable.of(Map.of("x-delayed-type", "direct"));
+        cluster.run(new Command.DeclareExchange(V, "x", "x-delayed-message", false, true, false, direct, operator));
+        cluster.classic("q", 2);
+        cluster.run(new Command.Bind(V, "x", DestinationKind.QUEUE, "q", "", FieldTable.EMPTY, operator));
+
+        cluster.run(new Command.ForgetMember(node(2)));
+
+        assertThat(cluster.catalog.vhost(V).exchange("x")).isNull();
+        assertThat(cluster.catalog.vhost(V).queues()).isEmpty();
     }
 
     private Command exchange(String type) {

@@ -20,7 +20,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Decides what is deleted when a connection or a node goes away. Changes nothing.
@@ -101,7 +103,7 @@ final class NodeLifecycle {
         if (catalog.cluster().replicates()) {
             changes.addAll(cleared(now.node())
                     .starting(now)
-                    .editAll(queue -> !queue.endsBefore(now), draft -> draft.restarted(now.node()))
+                    .editAll(survivorsOf(changes), draft -> draft.restarted(now.node()))
                     .changes());
         }
         return changes;
@@ -120,6 +122,13 @@ final class NodeLifecycle {
         List<Change> changes = removal.changes();
         changes.addAll(staying);
         return changes;
+    }
+
+    /** Selects the queues that these changes do not delete. A delayed exchange's queue may be deleted with another node's queue. */
+    private static Predicate<QueueRecord> survivorsOf(List<Change> changes) {
+        Set<Change> deletions =
+                changes.stream().filter(Change.QueueDeleted.class::isInstance).collect(Collectors.toSet());
+        return queue -> !deletions.contains(new Change.QueueDeleted(queue.vhost(), queue.name()));
     }
 
     private ReplicaPlan cleared(NodeId node) {
@@ -178,13 +187,12 @@ final class NodeLifecycle {
         }
         List<Change> changes = removal.changes();
         changes.addAll(staying);
+        Predicate<QueueRecord> stays = survivorsOf(changes);
         if (catalog.cluster().replicates()) {
-            changes.addAll(cleared(node)
-                    .editAll(queue -> !isOnlyOn(node, queue), draft -> draft.forgotten(node))
-                    .changes());
+            changes.addAll(
+                    cleared(node).editAll(stays, draft -> draft.forgotten(node)).changes());
         }
-        changes.addAll(withFirstReplicas(
-                catalog.cluster().forget(node, catalog.versionCeiling()), queue -> !isOnlyOn(node, queue)));
+        changes.addAll(withFirstReplicas(catalog.cluster().forget(node, catalog.versionCeiling()), stays));
         return changes;
     }
 
