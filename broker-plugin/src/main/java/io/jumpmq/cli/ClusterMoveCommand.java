@@ -1,5 +1,6 @@
 package io.jumpmq.cli;
 
+import io.jumpmq.text.Amounts;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
@@ -118,7 +119,6 @@ final class ClusterMoveCommand implements Callable<Integer> {
                 return "waiting for node " + move.path(end).asText() + ", which is unreachable";
             }
         }
-        return String.format(
-                Locale.ROOT, "%,d messages left", move.path("messages_left").asLong());
+        return Amounts.counted(move.path("messages_left").asLong(), "message") + " left";
     }
 }

@@ -123,7 +123,7 @@ class ClusterOperationsTest {
             assertThat(run(0, "cluster move stuck n2 --no-wait", "").out()).contains("is moving to node n2");
             assertThat(get(2, "queues/%2f/stuck").path("node").asText()).isEqualTo("n1");
             assertThat(run(2, "cluster status", "").out())
-                    .contains("'stuck' in virtual host '/' is moving from n1 to n2: 1 messages left");
+                    .contains("'stuck' in virtual host '/' is moving from n1 to n2: 1 message left");
 
             api(2).delete("queues/%2f/stuck?if-empty=true").expect(400);
             assertThat(run(2, "ring drain drained stuck --timeout 0", "").code())
