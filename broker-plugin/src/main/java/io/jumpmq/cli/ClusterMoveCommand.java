@@ -1,6 +1,5 @@
 package io.jumpmq.cli;
 
-import io.jumpmq.text.Amounts;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
@@ -11,6 +10,7 @@ import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.http.Connect;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.ring.RingArguments;
+import io.jumpmq.text.Amounts;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.jumpmq.release;
 
-import static io.jumpmq.release.Polling.await;
+import static io.jumpmq.release.ConditionWait.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;

@@ -82,7 +82,7 @@ public final class ReleaseRecorder {
 
     /** Waits until each quorum queue has this many replicas in sync. */
     private static void awaitReplicas(int count, NodeEndpoint node) throws Exception {
-        Polling.await(
+        ConditionWait.await(
                 "each quorum queue has " + count + " replicas",
                 () -> node.get("queues")
                         .valueStream()
