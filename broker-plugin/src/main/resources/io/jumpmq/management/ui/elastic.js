@@ -76,7 +76,6 @@ export class ElasticMembers {
     #path;
     #tones = new Tones();
     #queue = null;
-    #consumers = [];
     #marked = null;
     #figure = h("div", { class: "figure" });
     #members = h("div");
@@ -113,7 +112,6 @@ export class ElasticMembers {
      * @param holders the members that hold the message of a stuck key
      */
     show(members, queue, holders) {
-        this.#consumers = queue.consumer_details ?? [];
         this.#queue = members;
         this.element.hidden = this.#queue === null;
         if (this.#queue === null) {
@@ -131,13 +129,13 @@ export class ElasticMembers {
         this.#drawBuckets(backlog);
         this.#drawHotKeys();
         const cause = this.#queue.members.find(member => member.id === this.#queue.verdict?.member);
-        return { ...this.#queue, connection: cause && this.#connection(cause) };
+        return { ...this.#queue, connection: cause?.connection };
     }
 
     /** Resolves to the document of the members, or to null if the queue has no leader. */
     async fetch() {
         try {
-            return { balance: "keys", hot_keys: [], ...(await this.#view.get(this.#path)) }; // Older nodes omit these.
+            return await this.#view.get(this.#path);
         } catch (error) {
             if (error.status === UNAVAILABLE) {
                 return null; // The queue is changing its leader; the rest of its page is still valid.
@@ -157,17 +155,8 @@ export class ElasticMembers {
         return id === null ? "–" : unbroken(id, [swatch(this.#tones.of(keyOfMember(id))), id]);
     }
 
-    /** The connection name of a member's active consumer, which for a node of an earlier release is found by tag and member id. */
-    #connection({ id, named, consumer_tags, connection }) {
-        const [consumer, other] = this.#consumers.filter(
-            one => one.consumer_tag === consumer_tags[0] && (!named || String(one.arguments?.["x-member-id"]) === id),
-        );
-        return connection ?? (!other && consumer?.channel_details?.connection_name);
-    }
-
-    #link(member) {
-        const connection = this.#connection(member);
-        return connection ? h("a", { href: href("connections", connection) }, this.#name(member.id)) : this.#name(member.id);
+    #link({ id, connection }) {
+        return connection ? h("a", { href: href("connections", connection) }, this.#name(id)) : this.#name(id);
     }
 
     #drawFigure() {

@@ -115,7 +115,7 @@ export class Incident {
      * @param listed see {@link listedProblem}
      */
     update({ queue, members, stuck, tenants, rings, listed }) {
-        // A queue leader that runs an earlier release sends no verdict, and a paused queue has a banner of its own.
+        // A paused queue has a banner of its own.
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
         const named = [verdict?.failing_tenant, verdict?.flooding_tenant, verdict?.occupying_tenant, verdict?.limited_tenant];

@@ -38,13 +38,10 @@ const MARKS = {
     DLX: ["dead-letter-exchange"],
 };
 
-/** The type that was declared. A node of an earlier release sends only the type under which the queue is stored. */
-const typeOf = queue => queue.queue_type ?? queue.type;
-
 function features(queue) {
     const isSet = key => (queue.arguments?.[`x-${key}`] ?? queue.effective_policy_definition?.[key]) !== undefined;
     return badges([
-        queue.elastic && typeOf(queue) !== "elastic" && "elastic",
+        queue.elastic && queue.queue_type !== "elastic" && "elastic",
         queue.durable && "durable",
         queue.auto_delete && "auto-delete",
         queue.exclusive && "exclusive",
@@ -82,7 +79,7 @@ const COLUMNS = [
     { title: "Name", sort: "name", cell: q => h("a", { href: href("queues", q.vhost, q.name) }, unbroken(q.name)) },
     { title: "Virtual host", sort: "vhost", minor: true, cell: q => q.vhost },
     { title: "Node", sort: "node", extra: true, cell: q => q.node },
-    { title: "Type", sort: "queue_type", wide: true, cell: typeOf },
+    { title: "Type", sort: "queue_type", wide: true, cell: queue => queue.queue_type },
     { title: "Features", wide: true, cell: features },
     { title: "State or verdict", sort: "verdict", cell: verdictBadge },
     { title: "Replicas", minor: true, cell: replicaCount },
@@ -272,7 +269,7 @@ export function queuePage(view) {
             facts([
                 ["Virtual host", vhost],
                 ["Features", features(queue)],
-                ["Type", typeOf(queue) === "elastic" ? "elastic, stored as a quorum queue" : queue.type],
+                ["Type", queue.queue_type === "elastic" ? "elastic, stored as a quorum queue" : queue.type],
                 ["Policy", queue.policy ? h("a", { href: href("policies") }, queue.policy) : "–"],
                 ["Operator policy", queue.operator_policy ? h("a", { href: href("policies") }, queue.operator_policy) : "–"],
                 ["Node", queue.node],

@@ -82,10 +82,6 @@ export class ChangePlan {
         let problem = null;
         try {
             preview = await this.#view.send("POST", [...this.#path, "preview"], { body: { weights, minimal } });
-            if (minimal && !preview.minimal) {
-                preview = null;
-                problem = "The node that answered runs a release without this option.";
-            }
         } catch (error) {
             problem = error.message;
         }

@@ -39,7 +39,7 @@ export function workersCard({ vhost, workers }) {
         workers.connections_omitted > 0 && `Further workers, which are not listed: ${count(workers.connections_omitted)}.`,
         workers.own_connections_only && "Without the tag monitoring, you see only your own connections.",
         workers.unreported_nodes.length > 0 &&
-            `These nodes are silent or run an earlier release, so their workers and queues are missing: ${workers.unreported_nodes.join(", ")}.`,
+            `These nodes are silent, so their workers and queues are missing: ${workers.unreported_nodes.join(", ")}.`,
     ];
     return card(
         "Workers",

@@ -35,7 +35,7 @@ export function queueProblem(queue) {
     } else if (queue.state !== "running") {
         return null;
     } else if (queue.verdict && queue.verdict !== "keeps_up") {
-        // A leader of an earlier release names no problem, and a retiring queue without consumers has none.
+        // A retiring queue without consumers has a verdict, but its document names no problem.
         return derived(queue.verdict);
     } else if (queue.stuck_keys > 0) {
         return derived("stuck_keys");

@@ -167,13 +167,8 @@ export class KeyActions {
         }
     }
 
-    async #named({ hex, sequence }) {
-        const message = await firstOfKey(this.#view, this.#vhost, this.#name, { hex, if_sequence: sequence });
-        // A leader of release 0.5.0 or earlier ignores if_sequence, and answers with the key's first message.
-        if (message.sequence !== sequence) {
-            throw new Error("The key has another first message now, so nothing was skipped.");
-        }
-        return message;
+    #named({ hex, sequence }) {
+        return firstOfKey(this.#view, this.#vhost, this.#name, { hex, if_sequence: sequence });
     }
 
     async #finish(text, kind) {

@@ -84,8 +84,7 @@ export class StuckKeys {
             this.#page = pages;
             return this.#load();
         }
-        // A queue leader that runs an earlier release ignores the count.
-        this.#shown = { ...answer, keys: answer.keys.slice(0, PAGE_SIZE), pages };
+        this.#shown = { ...answer, pages };
         this.#selected = new Set(this.#shown.keys.map(idOf).filter(id => this.#selected.has(id)));
         this.#draw();
         return answer;

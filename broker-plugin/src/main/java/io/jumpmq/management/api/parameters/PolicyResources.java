@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class PolicyResources {
     /**
      * With {@code ha-mode: nodes}, the value of this policy key is a list of node names. A {@link Policy} has no list
-     * values, so it holds them as one comma-separated string, which earlier releases can store and replicate too.
+     * values, so it holds them as one comma-separated string.
      */
     private static final String MIRRORS = "ha-params";
 

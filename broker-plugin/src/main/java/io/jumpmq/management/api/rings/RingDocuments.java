@@ -132,7 +132,7 @@ public final class RingDocuments {
                 flow.share());
     }
 
-    /** The fields of a ring file. It has a seed and pins only if the ring does, so that earlier releases can read it. */
+    /** The fields of a ring file. It has a seed and pins only if the ring does. */
     public static Map<String, @Nullable Object> file(RingState<RingMember> state, List<Command.Weight> pins) {
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         map.put("version", FILE_VERSION);

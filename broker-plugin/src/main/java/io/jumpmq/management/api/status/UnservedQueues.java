@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class UnservedQueues {
     public static final String PART = "unserved ring queues";
 
-    /** The query parameter that limits each node's part to that many queues, the most serious ones. Releases up to 0.5.0 ignore it. */
+    /** The query parameter that limits each node's part to that many queues, the most serious ones. */
     public static final String LIMIT = "limit";
 
     /** The {@link Problem#ORDER} of the queues' rows. Their severity rises with their age. */

@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a ring is doing, in its document and in its entry in the list of rings. Releases up to 1.0.0 do not report it.
+ * How a ring is doing, in its document and in its entry in the list of rings.
  *
  * @param messages the ready and unacknowledged messages in all its queues; null if that is unknown for one of them
  * @param worstProblem null if none is known
