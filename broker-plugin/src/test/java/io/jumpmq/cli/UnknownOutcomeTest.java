@@ -1,5 +1,6 @@
 package io.jumpmq.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -20,6 +21,11 @@ class UnknownOutcomeTest {
             if (status != 0) {
                 exchange.sendResponseHeaders(status, -1);
             }
+            exchange.close();
+        });
+        server.createContext("/api/whoami", exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write("{\"product_name\": \"JumpMQ\"}".getBytes(UTF_8));
             exchange.close();
         });
         server.start();

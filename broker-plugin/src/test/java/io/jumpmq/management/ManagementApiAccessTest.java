@@ -42,6 +42,10 @@ class ManagementApiAccessTest extends ManagementApiScenario {
         monitor.get("users").expect(401);
         assertThat(monitor.get("vhosts").expect(200).json()).isNotEmpty();
         assertThat(plain.get("whoami").json().path("tags").get(0).asText()).isEqualTo("management");
+        for (String field : List.of("product_name", "product_version")) {
+            assertThat(plain.get("whoami").json().required(field))
+                    .isEqualTo(plain.get("overview").json().get(field));
+        }
     }
 
     @Test

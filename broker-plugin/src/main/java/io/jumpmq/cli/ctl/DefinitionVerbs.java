@@ -64,7 +64,7 @@ final class DefinitionVerbs {
         if (ctl.skipIfUnchanged && !report.has("unchanged")) {
             ctl.console().printError("Warning: this broker ignores --skip-if-unchanged, and has imported the file");
         }
-        if (report.isMissingNode()) { // RabbitMQ and earlier releases do not report what they skipped.
+        if (report.isMissingNode()) { // RabbitMQ does not report what it skipped.
             ctl.say(STARTED);
             return;
         }

@@ -53,8 +53,7 @@ final class ParameterVerbs {
         } catch (CtlException quotingTheValue) {
             throw CtlException.usage("the value must be a valid JSON object");
         }
-        // A node of release 0.3.0 limits a shovel to an administrator's permissions, unless declared_by is empty.
-        ctl.client().put(path(ctl, arguments.get(0), arguments.get(1)), Map.of("value", value, "declared_by", ""));
+        ctl.client().put(path(ctl, arguments.get(0), arguments.get(1)), Map.of("value", value));
     }
 
     private static void clear(CtlCommand ctl, List<String> arguments) {

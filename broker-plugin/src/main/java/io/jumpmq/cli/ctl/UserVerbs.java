@@ -7,6 +7,7 @@ import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.security.PasswordHash;
 import io.jumpmq.text.TextStream;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
@@ -123,7 +124,7 @@ final class UserVerbs {
         try {
             ctl.client().as(arguments.get(0), password).get(ManagementClient.path("whoami"));
         } catch (ManagementException e) {
-            if (e.status() == ManagementException.NO_ANSWER) {
+            if (e.status() != HttpURLConnection.HTTP_UNAUTHORIZED) {
                 throw e;
             }
             // A user with the right password but no management tag gets a different error, and counts as authenticated.

@@ -31,12 +31,16 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/** A client for the management API of JumpMQ or RabbitMQ. */
+/** A client for the management API of JumpMQ or RabbitMQ. It checks the {@link BrokerRelease} before its first request. */
 public final class ManagementClient {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int CONNECT_MILLIS = 10_000;
     private static final int READ_MILLIS = 120_000;
     private static final String WHOAMI = "/api/whoami";
+    private static final String PRODUCT_IN_OVERVIEW = "/api/overview?columns=product_name,product_version";
+
+    /** No answer, a refused login, and too many of those. Any other request would fail in the same way. */
+    private static final Set<Integer> NO_ACCESS = Set.of(ManagementException.NO_ANSWER, 401, 429);
 
     /** The delay before a retry doubles, so all delays together stay below twice the last one. */
     private static final long FIRST_RETRY_MILLIS = 50;
@@ -57,6 +61,7 @@ public final class ManagementClient {
     private final String passwordHint;
     private final @Nullable SSLSocketFactory tls;
     private final Supplier<Optional<LocalLogin>> local;
+    private boolean isReleaseChecked;
     private boolean isCatchUpDue;
     private int readMillis = READ_MILLIS;
 
@@ -178,7 +183,7 @@ public final class ManagementClient {
         LocalLogin login = local.get().orElse(null);
         if (login != null) {
             try {
-                return send(login.base(), "Bearer " + login.secret(), method, path, body, header);
+                return sendIfSupported(login.base(), "Bearer " + login.secret(), method, path, body, header);
             } catch (ManagementException e) {
                 boolean mayBeStale = e.status() == ManagementException.NO_ANSWER || e.status() == 401;
                 if (!mayBeStale) {
@@ -187,7 +192,7 @@ public final class ManagementClient {
             }
         }
         try {
-            return send(root(), authorization, method, path, body, header);
+            return sendIfSupported(root(), authorization, method, path, body, header);
         } catch (ManagementException e) {
             if (WRONG_PATH.contains(e.status()) && lacksApi()) {
                 throw ManagementException.misdirected("there is no HTTP API at " + base
@@ -203,6 +208,35 @@ public final class ManagementClient {
             return false;
         } catch (ManagementException e) {
             return e.isNotFound();
+        }
+    }
+
+    private JsonNode sendIfSupported(
+            String root, String credentials, String method, String path, @Nullable Object body, String... header) {
+        if (!isReleaseChecked) {
+            release(root, credentials).ifPresent(release -> {
+                release.requireSupported(root);
+                isReleaseChecked = true;
+            });
+        }
+        return send(root, credentials, method, path, body, header);
+    }
+
+    /**
+     * Asks the broker for its release. RabbitMQ, and JumpMQ up to 1.1.0, name it only in the overview, which waits for
+     * all nodes.
+     *
+     * @return empty if the broker cannot tell now, for example because it is stopped and the request will start it
+     */
+    private Optional<BrokerRelease> release(String root, String credentials) {
+        try {
+            return BrokerRelease.in(send(root, credentials, "GET", WHOAMI, null))
+                    .or(() -> BrokerRelease.in(send(root, credentials, "GET", PRODUCT_IN_OVERVIEW, null)));
+        } catch (ManagementException e) {
+            if (NO_ACCESS.contains(e.status())) {
+                throw e;
+            }
+            return Optional.empty();
         }
     }
 

@@ -40,8 +40,8 @@ final class BrokerOptions {
             return client().post(ManagementClient.path("queues", vhost, name, "change"), body);
         } catch (ManagementException e) {
             throw e.isNotFound()
-                    ? new RefusedException("there is no queue '" + name + "' in vhost '" + vhost
-                            + "', or the broker is older than JumpMQ 0.5.0")
+                    ? new RefusedException(
+                            "there is no queue '" + name + "' in vhost '" + vhost + "', or the broker is not JumpMQ")
                     : e;
         }
     }

@@ -37,6 +37,7 @@ class RetryTest {
         otherRequest.add(CAPACITY);
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", this::answer);
+        server.createContext("/api/whoami", exchange -> send(exchange, 200, Map.of("product_name", "JumpMQ")));
         server.start();
         URI base = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
         client = new ManagementClient(base, "guest", "guest", null, Optional::empty);

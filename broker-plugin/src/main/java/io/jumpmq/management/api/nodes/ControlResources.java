@@ -42,7 +42,7 @@ public final class ControlResources {
 
     /** Adds the routes of a stopped broker. */
     public void addStoppedTo(Routes routes) {
-        routes.get("/whoami", OverviewResources::whoami);
+        routes.get("/whoami", call -> OverviewResources.whoami(call, node));
         addAlways(routes, false);
     }
 

@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /overview}, {@code /nodes}, and small routes such as {@code /whoami}. */
 public final class OverviewResources {
+    private static final String PRODUCT = "JumpMQ";
     private static final int MAX_STUCK_QUEUES = 5;
 
     private final Node node;
@@ -67,7 +68,7 @@ public final class OverviewResources {
                         "/version",
                         call -> Answer.of(TextNode.valueOf(node.settings().rabbitMqVersion())))
                 .get("/nodes/{name}/plugins", ofNode("/nodes/{name}/plugins", call -> PluginDocuments.all(node)))
-                .get("/whoami", OverviewResources::whoami)
+                .get("/whoami", call -> whoami(call, node))
                 .get("/cluster-name", call -> Answer.of(Map.of("name", node.clusterName())))
                 .put("/cluster-name", Call::requireAdministrator, call -> {
                     call.carryOut(GlobalParameterResources.command(
@@ -81,14 +82,19 @@ public final class OverviewResources {
                 .get("/auth/attempts/{name}", ofNode("/auth/attempts/{name}", call -> loginAttempts()));
     }
 
-    static Answer whoami(Call call) {
+    /** It also names the release, so that the command line can check it without waiting for the other nodes. */
+    static Answer whoami(Call call, Node node) {
         return Answer.of(Map.of(
                 "name",
                 call.user().name(),
                 "tags",
                 new TreeSet<>(call.user().tags()),
                 "is_internal_user",
-                call.user() instanceof User));
+                call.user() instanceof User,
+                "product_name",
+                PRODUCT,
+                "product_version",
+                node.version()));
     }
 
     /** A route for monitoring users that returns a document of the node named in the path. */
@@ -185,7 +191,7 @@ public final class OverviewResources {
                 "sample_retention_policies",
                 Map.of("global", List.of(3600), "basic", List.of(), "detailed", List.of()));
         map.put("exchange_types", exchangeTypes());
-        map.put("product_name", "JumpMQ");
+        map.put("product_name", PRODUCT);
         map.put("product_version", node.version());
         addVersions(map);
         map.put("cluster_name", node.clusterName());
