@@ -35,7 +35,7 @@ record DrainedQueues(StatusDocument status, List<String> queues, boolean retires
         Set<DestinationName> onRing = status.destinations().stream()
                 .map(StatusDocument.Destination::name)
                 .collect(toSet());
-        return status.pins().orElse(List.of()).stream()
+        return status.pins().stream()
                 .filter(pin -> !deletes && (pin.weight() == 0 || (!retires && onRing.contains(pin.name()))))
                 .map(pin -> RingFile.name(pin.name()))
                 .collect(toSet());

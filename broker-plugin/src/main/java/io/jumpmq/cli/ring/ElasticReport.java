@@ -29,14 +29,12 @@ final class ElasticReport {
                 printable(queue.path("queue").asText()),
                 queue.path("bucket_count").asInt(),
                 printable(queue.path("hash_on").asText()),
-                queue.path("balance").asText("keys")));
-        String kind = queue.path("verdict").path("kind").asText();
-        if (queue.has("verdict")) {
-            JsonNode verdict = queue.path("verdict");
-            String sentences = verdict.path("summary").asText() + " "
-                    + verdict.path("advice").asText();
-            text.append(printable(sentences.strip()) + "\n");
-        }
+                queue.path("balance").asText()));
+        JsonNode verdict = queue.path("verdict");
+        String kind = verdict.path("kind").asText();
+        String sentences =
+                verdict.path("summary").asText() + " " + verdict.path("advice").asText();
+        text.append(printable(sentences.strip()) + "\n");
         if (queue.has("key_change")) {
             text.append(printable(queue.path("key_change").path("summary").asText()) + "\n");
         }

@@ -69,7 +69,7 @@ final class RingCheckCommand implements Callable<Integer> {
         JsonNode nodesJson = ring.nodesJson();
         Agreement nodes = JsonRecords.read(nodesJson, Agreement.class);
         boolean isSame = nodes.verdict().equals("same");
-        RingHealth health = ring.healthWithProblems();
+        RingHealth health = ring.health();
         boolean passes = isConsistent && !health.hasAbandonedQueues() && !health.dropsMessages();
         if (format == Format.json) {
             ObjectNode json = Json.MAPPER.createObjectNode();

@@ -25,9 +25,6 @@ final class RingReplacement {
      */
     int run(LiveRing ring, RingChange<String> change, Map<String, Integer> pins, RingHealth health, Console console)
             throws IOException {
-        if (!pins.isEmpty()) {
-            health.requirePins();
-        }
         MovedTraffic traffic = health.forecast(change);
         console.print(RingReport.difference(change, traffic) + RingReport.pins(RingReport.PINNED_AFTERWARDS, pins));
         health.warnOf(change, console);

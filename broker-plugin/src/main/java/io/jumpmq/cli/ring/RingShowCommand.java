@@ -59,7 +59,7 @@ final class RingShowCommand implements Callable<Integer> {
         if (observed && format == Format.json) {
             console.print(Json.pretty(ring.uniformity()));
         } else {
-            print(ring.title(), ring.withPins(), ring.healthWithProblems());
+            print(ring.title(), ring.withPins(), ring.health());
         }
         return ExitCodes.OK;
     }

@@ -66,7 +66,7 @@ final class WorkersReport {
             text.append("Without the tag monitoring, you see only your own connections.\n");
         }
         if (!workers.unreportedNodes().isEmpty()) {
-            text.append("These nodes are silent or run an earlier release, so their workers and queues are missing: ")
+            text.append("These nodes are silent, so their workers and queues are missing: ")
                     .append(printable(String.join(", ", workers.unreportedNodes())))
                     .append(".\n");
         }

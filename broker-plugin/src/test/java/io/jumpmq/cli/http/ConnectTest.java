@@ -128,7 +128,7 @@ class ConnectTest {
     void aFileWithoutCertificatesIsReported() throws Exception {
         assertThatThrownBy(() -> whoami(Map.of(), "--uri", uri(broker), "--cacert", "none.crt"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("--cacert none.crt cannot be read");
+                .hasMessage("--cacert none.crt cannot be read: no such file");
         for (String text : new String[] {"", "no PEM", Files.readString(authority.key())}) {
             Path file = Files.writeString(directory.resolve("no.crt"), text);
             assertThatThrownBy(() -> whoami(Map.of(), "--uri", uri(broker), "--cacert", file.toString()))

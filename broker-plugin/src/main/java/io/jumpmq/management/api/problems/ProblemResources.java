@@ -51,7 +51,7 @@ public final class ProblemResources {
 
     private static final String PART = RingProblemsPart.NAME;
 
-    /** A router's rows. Nodes of all releases know the part by this name. */
+    /** A router's rows. Nodes of 1.1.0 know the part by this name. */
     private static final String OF_ROUTER = "refused_requests";
 
     private static final String RECENT = "recent";

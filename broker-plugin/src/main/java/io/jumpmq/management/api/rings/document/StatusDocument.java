@@ -8,8 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ring's status in the whole cluster: the document of {@code /uniformity}. An optional field without a comment is missing only
- * with earlier releases.
+ * A ring's status in the whole cluster: the document of {@code /uniformity}.
  *
  * @param downShare the share of all keys whose destination is down
  * @param routed the messages since the ring got its epoch, as is {@code unroutable}
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record StatusDocument(
         long epoch,
         int bucketCount,
-        Optional<Double> downShare,
+        double downShare,
         long routed,
         long unroutable,
         List<String> uncountedNodes,
@@ -35,11 +34,11 @@ public record StatusDocument(
         @JsonUnwrapped RingOrder order,
         @JsonUnwrapped HeldKeys held,
         List<AbandonedQueue> abandoned,
-        Optional<List<String>> indirectQueues,
+        List<String> indirectQueues,
         @JsonUnwrapped RingCondition condition,
         List<Map<String, @Nullable Object>> problems,
         int problemsOmitted,
-        Optional<List<Pin>> pins,
+        List<Pin> pins,
         Optional<RingWorkers> workers,
         List<String> loadDefinitionsQueues,
         List<Warning> warnings,
