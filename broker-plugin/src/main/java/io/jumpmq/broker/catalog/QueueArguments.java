@@ -187,10 +187,7 @@ public final class QueueArguments {
         return new RetrySettings(type, min, max, multiplier, pauses, failsNacks, floor, incidents(ownLimit));
     }
 
-    /**
-     * Bad messages in an idle queue look like an outage. Users who have set a limit expect them to reach it, so an outage
-     * then excuses a message only for a while, unless they have asked for outage detection.
-     */
+    /** Outages are detected by default wherever they could make healthy messages reach a delivery limit. */
     private RetrySettings.Incidents incidents(OptionalInt ownLimit) {
         Object detection = value(QueueSetting.OUTAGE_DETECTION);
         boolean isAskedFor = Boolean.TRUE.equals(detection) && declared.elastic();
@@ -199,8 +196,7 @@ public final class QueueArguments {
                 hasElasticType,
                 hasElasticType && ownLimit.isEmpty(),
                 isAskedFor || (detection == null && (hasElasticType || isLimited)),
-                hasElasticType || isAskedFor,
-                detection == null && isLimited);
+                hasElasticType || isAskedFor);
     }
 
     private DeliveryLimits limits(QueueSetting rate, QueueSetting maxUnacked) {

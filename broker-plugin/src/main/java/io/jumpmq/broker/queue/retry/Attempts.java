@@ -66,10 +66,9 @@ final class Attempts {
         boolean isLast = isLastFailure || (countsTimeout && key.timeouts + 1 >= MAX_TIMEOUTS);
 
         Outage.Excuse excuse = outages.failed(key, entry, requeue.recipient() == Recipient.GET, isLast, nowMillis);
-        boolean isExcusable = retry.incidents().excusesAfter(nowMillis - key.sinceMillis);
-        if (isExcusable && excuse == Outage.Excuse.WAIT) {
+        if (excuse == Outage.Excuse.WAIT) {
             return Cost.WAIT_FOR_SERVICE;
-        } else if (isExcusable && excuse == Outage.Excuse.RETRY && isFailure) {
+        } else if (excuse == Outage.Excuse.RETRY && isFailure) {
             return Cost.EXCUSED;
         }
         key.timeouts += countsTimeout ? 1 : 0;
