@@ -121,7 +121,6 @@ final class ServerCommand implements Callable<Integer> {
             Settings settings = sources.get();
             paths = httpPaths(settings);
             RecentLog recent = new LogSettings(settings).apply();
-            ContainerLimit.warnIfMissed();
             MessageSizes.warnIfLowered(settings);
             ListenerSettings.limitRenegotiation(settings);
             JumpMq.Builder builder = role.apply(builder(settings, host, System.getenv(), Resolver.SYSTEM));

@@ -88,7 +88,9 @@ final class LimitStory extends Story {
                 }
             }
         }
-        assertThat(test.output.deadLetters).hasSize(keys).noneMatch(letter -> letter.toString().contains("healthy"));
+        assertThat(test.output.deadLetters)
+                .hasSize(keys)
+                .noneMatch(letter -> letter.toString().contains("healthy"));
     }
 
     private void awaitDelivery() {
