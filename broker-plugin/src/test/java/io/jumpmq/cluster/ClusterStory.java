@@ -107,7 +107,7 @@ final class ClusterStory extends Story {
         counts.add(
                 "pins",
                 vhost(cluster.nodes().get(0).broker().broker().catalog())
-                        .operatorWeights()
+                        .ringWeights()
                         .pins(RING)
                         .size());
         counts.add("elections", cluster.invariants().elections());

@@ -46,7 +46,7 @@ final class RingInvariants {
                     rings.put(vhost.name() + exchange.name(), new Version(ring.epoch(), Rings.digest(ring)));
                     expect(node, index, buckets(ring), weights(catalog, vhost, exchange));
                     Map<String, Integer> pinned = buckets(ring);
-                    vhost.operatorWeights()
+                    vhost.ringWeights()
                             .pins(exchange.name())
                             .forEach(pin -> pinned.replace(pin.destination(), pin.weight()));
                     expect(node, index, buckets(ring), pinned);

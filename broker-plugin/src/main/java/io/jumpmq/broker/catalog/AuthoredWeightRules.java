@@ -10,7 +10,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a command does to the {@linkplain AuthoredWeight authored weights} of its ring. It changes no state.
+ * Decides what a command does to the {@linkplain RingWeight#author authors} of its ring's weights. It changes no state.
  *
  * <ul>
  *   <li>A command that changes or pins a weight, or retires a queue, records the new weight with its author.
@@ -30,7 +30,7 @@ public final class AuthoredWeightRules {
     private final List<Change> changes = new ArrayList<>();
 
     /** The earlier records that these changes replace. */
-    private final Set<AuthoredWeight> replaced = new HashSet<>();
+    private final Set<RingWeight> replaced = new HashSet<>();
 
     private AuthoredWeightRules(VirtualHost vhost, String exchange, Author author) {
         this.vhost = vhost;
@@ -86,8 +86,8 @@ public final class AuthoredWeightRules {
     }
 
     private void bind(Command.Bind bind, List<Change> decided) {
-        AuthoredWeight earlier = earlier(bind.kind(), bind.destination());
-        if (earlier == null || earlier.binder().equals(author.name())) {
+        RingWeight earlier = earlier(bind.kind(), bind.destination());
+        if (!earlier.hasAuthor() || earlier.binder().equals(author.name())) {
             return;
         }
         int current = current(bind.kind(), bind.destination());
@@ -95,23 +95,23 @@ public final class AuthoredWeightRules {
                 .anyMatch(change -> change instanceof Change.RetirementSet
                         || (change instanceof Change.BindingAdded added && Integer.parseInt(added.key()) != current));
         if (changesWeight) {
-            changes.add(new Change.AuthoredWeightSet(vhost.name(), ring.name(), earlier.boundBy(author.name())));
+            changes.add(new Change.AuthoredWeightSet(vhost.name(), ring.name(), earlier.authoredForm(author.name())));
         }
     }
 
     private void set(Command.Weight weight) {
-        AuthoredWeight earlier = earlier(weight.kind(), weight.destination());
+        RingWeight earlier = earlier(weight.kind(), weight.destination());
         if (weight.weight() != current(weight.kind(), weight.destination())) {
             record(weight, author);
-        } else if (earlier != null && earlier.isUndoneAt(weight.weight())) {
+        } else if (earlier.isUndoneAt(weight.weight())) {
             remove(earlier);
         }
     }
 
     /** The operator who has set a weight remains its author when another one pins it. */
     private void pin(Command.Weight weight) {
-        AuthoredWeight earlier = earlier(weight.kind(), weight.destination());
-        if (earlier == null
+        RingWeight earlier = earlier(weight.kind(), weight.destination());
+        if (!earlier.hasAuthor()
                 || earlier.weight() != weight.weight()
                 || earlier.author().role() != Author.Role.OPERATOR) {
             record(weight, author);
@@ -124,16 +124,16 @@ public final class AuthoredWeightRules {
             return;
         }
         String queue = set.retirement().queue();
-        AuthoredWeight earlier = earlier(DestinationKind.QUEUE, queue);
-        if (set.retirement().hasDetour() || earlier == null || earlier.weight() > 0) {
+        RingWeight earlier = earlier(DestinationKind.QUEUE, queue);
+        if (set.retirement().hasDetour() || !earlier.hasAuthor() || earlier.weight() > 0) {
             record(new Command.Weight(DestinationKind.QUEUE, queue, 0), author);
         }
     }
 
     private void recordImported(Command.RecordWeight imported) {
         Command.Weight weight = imported.weight();
-        AuthoredWeight earlier = earlier(weight.kind(), weight.destination());
-        if (earlier == null || earlier.author().role() != Author.Role.OPERATOR) {
+        RingWeight earlier = earlier(weight.kind(), weight.destination());
+        if (!earlier.hasAuthor() || earlier.author().role() != Author.Role.OPERATOR) {
             record(
                     weight,
                     imported.author().equals(Author.FILE)
@@ -143,23 +143,22 @@ public final class AuthoredWeightRules {
     }
 
     private void record(Command.Weight weight, Author by) {
-        AuthoredWeight earlier = earlier(weight.kind(), weight.destination());
-        if (earlier != null) {
-            replaced.add(earlier);
-            if (earlier.weight() == weight.weight()
-                    && earlier.author().equals(by)
-                    && earlier.binder().isEmpty()) {
-                return;
-            }
+        RingWeight earlier = earlier(weight.kind(), weight.destination());
+        replaced.add(earlier);
+        if (earlier.hasAuthor()
+                && earlier.weight() == weight.weight()
+                && earlier.author().equals(by)
+                && earlier.binder().isEmpty()) {
+            return;
         }
         long epoch = Rings.require(vhost, ring.name()).state().epoch();
         changes.add(new Change.AuthoredWeightSet(
                 vhost.name(),
                 ring.name(),
-                new AuthoredWeight(weight.kind(), weight.destination(), weight.weight(), by, epoch, "")));
+                new Change.AuthoredWeight(weight.kind(), weight.destination(), weight.weight(), by, epoch, "")));
     }
 
-    private void remove(AuthoredWeight weight) {
+    private void remove(RingWeight weight) {
         changes.add(new Change.AuthoredWeightRemoved(vhost.name(), ring.name(), weight.kind(), weight.destination()));
     }
 
@@ -168,18 +167,19 @@ public final class AuthoredWeightRules {
      * of bindings, so that an import of a large ring does not search them for each binding.
      */
     private void forgetOldestDeleted() {
-        if (changes.isEmpty() || vhost.authoredWeights().count(ring.name()) <= MAX_DELETED + ring.bindings.size()) {
+        if (changes.isEmpty()
+                || !vhost.ringWeights().hasMoreAuthorsThan(ring.name(), MAX_DELETED + ring.bindings.size())) {
             return;
         }
-        vhost.authoredWeights().of(ring.name()).stream()
+        vhost.ringWeights().of(ring.name()).stream()
                 .filter(one -> destination(one.kind(), one.destination()) == null && !replaced.contains(one))
-                .sorted(Comparator.comparingLong(AuthoredWeight::ringEpoch).reversed())
+                .sorted(Comparator.comparingLong(RingWeight::ringEpoch).reversed())
                 .skip(MAX_DELETED)
                 .forEach(this::remove);
     }
 
-    private @Nullable AuthoredWeight earlier(DestinationKind kind, String destination) {
-        return vhost.authoredWeights().of(ring.name(), kind, destination);
+    private RingWeight earlier(DestinationKind kind, String destination) {
+        return vhost.ringWeights().of(ring.name(), kind, destination);
     }
 
     /** A destination's weight before the command. */

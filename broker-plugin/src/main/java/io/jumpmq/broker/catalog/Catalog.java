@@ -306,8 +306,7 @@ public final class Catalog {
             }
             all.addAll(vhost.ringWaits().snapshot(vhost.name()));
             all.addAll(vhost.retirements().snapshot(vhost.name()));
-            all.addAll(vhost.operatorWeights().snapshot(vhost.name()));
-            all.addAll(vhost.authoredWeights().snapshot(vhost.name()));
+            all.addAll(vhost.ringWeights().snapshot(vhost.name()));
             vhost.shovels().forEach(shovel -> all.add(new Change.ShovelSet(shovel)));
         }
         return all;

@@ -70,7 +70,7 @@ public enum CatalogFeature {
 
     // Version 8: release 0.5.0.
 
-    /** The catalog records each {@link OperatorWeight}, and can pin it. */
+    /** The catalog records each {@link Change.OperatorWeight}, and can pin it. */
     OPERATOR_WEIGHTS(8, Start.KNOWN),
     /** The argument {@code hash-seed} of a new ring takes effect. */
     HASH_SEEDS(8, Start.KNOWN),
@@ -84,7 +84,7 @@ public enum CatalogFeature {
 
     /** Transient exchanges survive a restart of the only node too. */
     LASTING_EXCHANGES(10, Start.KNOWN),
-    /** The catalog records each {@link AuthoredWeight}. */
+    /** The catalog records each {@link Change.AuthoredWeight}. */
     AUTHORED_WEIGHTS(10, Start.KNOWN),
     /** Rings can {@linkplain RingSettings#SPREAD_CONSUMERS spread their consumers}. */
     SPREAD_CONSUMERS(10, Start.KNOWN),

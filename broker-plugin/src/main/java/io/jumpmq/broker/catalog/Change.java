@@ -590,6 +590,13 @@ public sealed interface Change {
         }
     }
 
+    /** The stored form of the operator's weight, the key and the pin in a {@link RingWeight}. */
+    record OperatorWeight(DestinationKind kind, String destination, int weight, String boundKey, boolean pinned) {}
+
+    /** The stored form of the weight and its author in a {@link RingWeight}. */
+    record AuthoredWeight(
+            DestinationKind kind, String destination, int weight, Author author, long ringEpoch, String binder) {}
+
     /** Records or replaces the {@link OperatorWeight} of a ring's destination. It does not change the ring. */
     record OperatorWeightSet(String vhost, String exchange, OperatorWeight weight) implements Change {
         @Override

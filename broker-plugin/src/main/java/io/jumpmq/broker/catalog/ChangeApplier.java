@@ -72,8 +72,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean exchangeDeleted(Change.ExchangeDeleted deleted) {
         vhost(deleted.vhost(), deleted).exchanges.remove(deleted.name());
         vhost(deleted.vhost(), deleted).ringWaits().exchangeDeleted(deleted.name());
-        vhost(deleted.vhost(), deleted).operatorWeights().deleted(DestinationKind.EXCHANGE, deleted.name());
-        vhost(deleted.vhost(), deleted).authoredWeights().exchangeDeleted(deleted.name());
+        vhost(deleted.vhost(), deleted).ringWeights().deleted(DestinationKind.EXCHANGE, deleted.name());
         return true;
     }
 
@@ -235,7 +234,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
             catalog.deleted(queue);
             vhost(deleted.vhost(), deleted).countIdSource(queue.settings(), -1);
             vhost(deleted.vhost(), deleted).ringWaits().deleted(queue);
-            vhost(deleted.vhost(), deleted).operatorWeights().deleted(DestinationKind.QUEUE, deleted.name());
+            vhost(deleted.vhost(), deleted).ringWeights().deleted(DestinationKind.QUEUE, deleted.name());
             queue.delete();
             observer.queueDeleted(queue);
         }
@@ -292,7 +291,12 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         vhost.requireExchange(set.exchange());
         Destination destination =
                 vhost.requireDestination(set.weight().kind(), set.weight().destination());
-        vhost.operatorWeights().put(set.exchange(), set.weight());
+        vhost.ringWeights()
+                .update(
+                        set.exchange(),
+                        set.weight().kind(),
+                        set.weight().destination(),
+                        earlier -> earlier.with(set.weight()));
         if (set.weight().pinned()) {
             Rings.require(vhost, set.exchange()).rebinds().forget(destination);
         }
@@ -302,8 +306,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean operatorWeightRemoved(Change.OperatorWeightRemoved removed) {
         vhost(removed.vhost(), removed)
-                .operatorWeights()
-                .remove(removed.exchange(), removed.kind(), removed.destination());
+                .ringWeights()
+                .update(removed.exchange(), removed.kind(), removed.destination(), RingWeight::withoutOperatorWeight);
         return false;
     }
 
@@ -311,15 +315,20 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     public Boolean authoredWeightSet(Change.AuthoredWeightSet set) {
         VirtualHost vhost = vhost(set.vhost(), set);
         vhost.requireExchange(set.exchange());
-        vhost.authoredWeights().put(set.exchange(), set.weight());
+        vhost.ringWeights()
+                .update(
+                        set.exchange(),
+                        set.weight().kind(),
+                        set.weight().destination(),
+                        earlier -> earlier.with(set.weight()));
         return false;
     }
 
     @Override
     public Boolean authoredWeightRemoved(Change.AuthoredWeightRemoved removed) {
         vhost(removed.vhost(), removed)
-                .authoredWeights()
-                .remove(removed.exchange(), removed.kind(), removed.destination());
+                .ringWeights()
+                .update(removed.exchange(), removed.kind(), removed.destination(), RingWeight::withoutAuthor);
         return false;
     }
 

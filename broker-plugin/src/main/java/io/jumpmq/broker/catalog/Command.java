@@ -611,7 +611,7 @@ public sealed interface Command {
         }
     }
 
-    /** A command whose weights the catalog records with their {@linkplain AuthoredWeight author}. */
+    /** A command whose weights the catalog records with their {@linkplain RingWeight author}. */
     sealed interface OfWeights extends InVirtualHost {
         String exchange();
     }
@@ -629,7 +629,7 @@ public sealed interface Command {
         }
     }
 
-    /** A command that only nodes which support {@linkplain OperatorWeight pins} can read. */
+    /** A command that only nodes which support {@linkplain RingWeight pins} can read. */
     sealed interface OfPins extends InVirtualHost {}
 
     /**

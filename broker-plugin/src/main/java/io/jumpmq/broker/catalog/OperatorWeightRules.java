@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what commands do to {@linkplain OperatorWeight operators' weights}, and what pins do to binds and unbinds. It
+ * Decides what commands do to {@linkplain RingWeight#operatorWeight operators' weights}, and what pins do to binds and unbinds. It
  * changes no state.
  *
  * <ul>
@@ -54,14 +54,11 @@ public final class OperatorWeightRules {
     public static List<Change> unpin(VirtualHost vhost, Command.UnpinWeight command) {
         ExchangeRecord ring = vhost.requireExchange(command.exchange());
         Destination destination = vhost.requireDestination(command.kind(), command.destination());
-        OperatorWeight pin = vhost.operatorWeights().pin(command.exchange(), command.kind(), command.destination());
-        if (pin == null) {
+        RingWeight set = vhost.ringWeights().of(command.exchange(), command.kind(), command.destination());
+        if (!set.pinned()) {
             throw new AmqpException(ReplyCode.NOT_FOUND, destination + " is not pinned on " + ring);
         }
-        return replace(
-                vhost,
-                command.exchange(),
-                new OperatorWeight(pin.kind(), pin.destination(), pin.weight(), pin.boundKey(), false));
+        return replace(vhost, command.exchange(), set, set.operatorWeight(), set.boundKey(), false);
     }
 
     /**
@@ -69,19 +66,16 @@ public final class OperatorWeightRules {
      * weight, so that the binding has its key.
      */
     public static List<Change> bind(VirtualHost vhost, Command.Bind command) {
-        OperatorWeight set = vhost.operatorWeights().of(command.source(), command.kind(), command.destination());
-        return set == null || set.isUndoneAt(Integer.parseInt(command.key()))
-                ? List.of()
-                : replace(
-                        vhost,
-                        command.source(),
-                        new OperatorWeight(set.kind(), set.destination(), set.weight(), command.key(), set.pinned()));
+        RingWeight set = vhost.ringWeights().of(command.source(), command.kind(), command.destination());
+        return set.isOperatorsBinding(command.key())
+                ? replace(vhost, command.source(), set, set.operatorWeight(), command.key(), set.pinned())
+                : List.of();
     }
 
     /** Gives an unbind the key of the actual binding, if it names a bind whose weight an operator has replaced. */
     public static Command.Unbind unbind(VirtualHost vhost, Command.Unbind command) {
-        OperatorWeight set = vhost.operatorWeights().of(command.source(), command.kind(), command.destination());
-        if (set == null || command.key().isEmpty()) {
+        RingWeight set = vhost.ringWeights().of(command.source(), command.kind(), command.destination());
+        if (!set.hasOperatorWeight() || command.key().isEmpty()) {
             return command;
         }
         BindingRecord binding = bindingOf(vhost, command.source(), command.kind(), command.destination());
@@ -94,23 +88,16 @@ public final class OperatorWeightRules {
             VirtualHost vhost, String exchange, List<Command.Weight> weights, boolean pins) {
         List<Change> changes = new ArrayList<>();
         for (Command.Weight weight : weights) {
-            OperatorWeight earlier = vhost.operatorWeights().of(exchange, weight.kind(), weight.destination());
+            RingWeight earlier = vhost.ringWeights().of(exchange, weight.kind(), weight.destination());
             String boundKey = boundKey(earlier, bindingOf(vhost, exchange, weight.kind(), weight.destination()));
-            boolean isPinned = pins || (earlier != null && earlier.pinned());
-            changes.addAll(replace(
-                    vhost,
-                    exchange,
-                    new OperatorWeight(weight.kind(), weight.destination(), weight.weight(), boundKey, isPinned)));
+            changes.addAll(replace(vhost, exchange, earlier, weight.weight(), boundKey, pins || earlier.pinned()));
         }
         return changes;
     }
 
     /** The key of a destination's last bind. That is the binding's own key, unless an operator has replaced it. */
-    private static String boundKey(@Nullable OperatorWeight earlier, @Nullable BindingRecord binding) {
-        if (binding != null && (earlier == null || earlier.isUndoneAt(Integer.parseInt(binding.key())))) {
-            return binding.key();
-        }
-        return earlier == null ? "" : earlier.boundKey();
+    private static String boundKey(RingWeight set, @Nullable BindingRecord binding) {
+        return binding == null || set.isOperatorsBinding(binding.key()) ? set.boundKey() : binding.key();
     }
 
     private static @Nullable BindingRecord bindingOf(
@@ -118,15 +105,18 @@ public final class OperatorWeightRules {
         return vhost.requireExchange(exchange).current.get(vhost.requireDestination(kind, destination));
     }
 
-    private static List<Change> replace(VirtualHost vhost, String exchange, OperatorWeight next) {
-        OperatorWeight earlier = vhost.operatorWeights().of(exchange, next.kind(), next.destination());
-        if (next.matters()) {
+    private static List<Change> replace(
+            VirtualHost vhost, String exchange, RingWeight earlier, int weight, String boundKey, boolean pinned) {
+        Change.OperatorWeight form =
+                new Change.OperatorWeight(earlier.kind(), earlier.destination(), weight, boundKey, pinned);
+        RingWeight next = earlier.with(form);
+        if (next.hasOperatorWeight()) {
             return next.equals(earlier)
                     ? List.of()
-                    : List.of(new Change.OperatorWeightSet(vhost.name(), exchange, next));
+                    : List.of(new Change.OperatorWeightSet(vhost.name(), exchange, form));
         }
-        return earlier == null
-                ? List.of()
-                : List.of(new Change.OperatorWeightRemoved(vhost.name(), exchange, next.kind(), next.destination()));
+        return earlier.hasOperatorWeight()
+                ? List.of(new Change.OperatorWeightRemoved(vhost.name(), exchange, next.kind(), next.destination()))
+                : List.of();
     }
 }

@@ -168,7 +168,7 @@ public final class RetirementEffects {
     /** Validates the bind again, because the ring may have grown to its limit since it was accepted. */
     private static Optional<Change.BindingAdded> bindingOf(
             VirtualHost vhost, Retirement running, DeferredBind bind, boolean isRingEmptied) {
-        Optional<Change.BindingAdded> binding = vhost.operatorWeights()
+        Optional<Change.BindingAdded> binding = vhost.ringWeights()
                 .pinned(new Change.BindingAdded(
                         vhost.name(),
                         running.exchange(),

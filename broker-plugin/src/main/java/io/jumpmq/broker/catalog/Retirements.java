@@ -130,7 +130,7 @@ public final class Retirements {
         RingDraft draft = new RingDraft(vhost, exchange);
         deferredBindings(vhost.name()).stream()
                 .filter(binding -> binding.source().equals(exchange))
-                .flatMap(binding -> vhost.operatorWeights().pinned(binding).stream())
+                .flatMap(binding -> vhost.ringWeights().pinned(binding).stream())
                 .forEach(draft::apply);
         return draft.change().after();
     }

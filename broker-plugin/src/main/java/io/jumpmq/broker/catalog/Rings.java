@@ -103,9 +103,9 @@ public final class Rings {
             return user;
         }
         Retirement running = RetirementRules.runningOn(vhost, added.source(), added.kind(), added.destination());
-        AuthoredWeight retired = vhost.authoredWeights().of(added.source(), added.kind(), added.destination());
+        RingWeight retired = vhost.ringWeights().of(added.source(), added.kind(), added.destination());
         boolean wasDeferred = running != null && !running.binds().isEmpty();
-        return wasDeferred && retired != null && !retired.binder().isEmpty() ? retired.binder() : user;
+        return wasDeferred && !retired.binder().isEmpty() ? retired.binder() : user;
     }
 
     private static boolean isRing(Catalog catalog, ExchangeName name) {

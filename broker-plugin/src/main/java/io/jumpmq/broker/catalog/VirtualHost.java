@@ -42,8 +42,7 @@ public final class VirtualHost {
     private final String name;
     private final RingWaits ringWaits = new RingWaits();
     private final Retirements retirements = new Retirements();
-    private final OperatorWeights operatorWeights = new OperatorWeights();
-    private final AuthoredWeights authoredWeights = new AuthoredWeights(operatorWeights);
+    private final RingWeights ringWeights = new RingWeights();
     private final VhostCounters counters = new VhostCounters();
     private volatile Change.VhostCreated created;
     private volatile VhostLimits limits = VhostLimits.NONE;
@@ -145,12 +144,8 @@ public final class VirtualHost {
     }
 
     /** The weights that operators have set or pinned on this virtual host's rings. */
-    public OperatorWeights operatorWeights() {
-        return operatorWeights;
-    }
-
-    public AuthoredWeights authoredWeights() {
-        return authoredWeights;
+    public RingWeights ringWeights() {
+        return ringWeights;
     }
 
     /** Whether a queue is on an ordered ring, or has yet to settle its messages from before a change of one. */

@@ -5,9 +5,8 @@
  * <p>{@link io.jumpmq.broker.catalog.decision.Decisions} turns a {@link Command} into {@link Change}s or an error, and
  * only {@link Catalog#apply} changes the state.
  *
- * <p>The catalog records each weight that an operator sets on a ring as an {@link OperatorWeight}. If that weight is
- * pinned, every bind of the destination gets it. An {@link AuthoredWeight} says who has set a weight, so that a bind which
- * undoes it can be reported.
+ * <p>The catalog records each weight that an operator, a file or a retirement sets on a ring as a {@link RingWeight}, with
+ * its author, so that a bind which undoes it can be reported. If the weight is pinned, every bind of the destination gets it.
  *
  * <p>Each {@link VirtualHost} routes messages through its exchanges.
  */

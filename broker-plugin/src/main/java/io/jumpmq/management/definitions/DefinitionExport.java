@@ -140,7 +140,7 @@ final class DefinitionExport {
                 if (exchange.hasRing()) {
                     // An import removes the bindings of queues that the ring lacks.
                     RingState<RingMember> state = vhost.retirements().withDeferredBindings(vhost, exchange.name());
-                    List<Command.Weight> pins = vhost.operatorWeights().pins(exchange.name()).stream()
+                    List<Command.Weight> pins = vhost.ringWeights().pins(exchange.name()).stream()
                             .filter(pin -> pin.kind() == DestinationKind.EXCHANGE
                                     || !isOmitted.test(vhost.requireQueue(pin.destination())))
                             .toList();

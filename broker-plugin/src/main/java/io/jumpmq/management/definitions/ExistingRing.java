@@ -3,7 +3,7 @@ package io.jumpmq.management.definitions;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
-import io.jumpmq.broker.catalog.OperatorWeight;
+import io.jumpmq.broker.catalog.RingWeight;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -18,14 +18,14 @@ import java.util.Optional;
 final class ExistingRing {
     private final RingState<ObjectName> state;
     private final Map<ObjectName, Integer> weights;
-    private final Map<ObjectName, OperatorWeight> operatorWeights;
+    private final Map<ObjectName, RingWeight> ringWeights;
     private final List<ObjectName> retiring;
 
     private ExistingRing(
-            RingState<ObjectName> state, Map<ObjectName, OperatorWeight> operatorWeights, List<ObjectName> retiring) {
+            RingState<ObjectName> state, Map<ObjectName, RingWeight> ringWeights, List<ObjectName> retiring) {
         this.state = state;
         this.weights = state.weights();
-        this.operatorWeights = operatorWeights;
+        this.ringWeights = ringWeights;
         this.retiring = retiring;
     }
 
@@ -35,8 +35,8 @@ final class ExistingRing {
         if (vhost == null || exchange == null || !exchange.hasRing()) {
             return new ExistingRing(RingState.empty(HashAlgorithm.JUMP), Map.of(), List.of());
         }
-        Map<ObjectName, OperatorWeight> set = new LinkedHashMap<>();
-        vhost.operatorWeights()
+        Map<ObjectName, RingWeight> set = new LinkedHashMap<>();
+        vhost.ringWeights()
                 .of(ring.name())
                 .forEach(one -> set.put(new ObjectName(ring.vhost(), one.kind(), one.destination()), one));
         ConsistentHashRouter router = Rings.require(vhost, ring.name());
@@ -66,15 +66,15 @@ final class ExistingRing {
     }
 
     Optional<Integer> pin(ObjectName destination) {
-        return Optional.ofNullable(operatorWeights.get(destination))
-                .filter(OperatorWeight::pinned)
-                .map(OperatorWeight::weight);
+        return Optional.ofNullable(ringWeights.get(destination))
+                .filter(RingWeight::pinned)
+                .map(RingWeight::operatorWeight);
     }
 
     /** Whether a destination has the weight that an operator has set. */
     boolean hasOperatorsWeight(ObjectName destination) {
-        OperatorWeight set = operatorWeights.get(destination);
-        return set != null && set.weight() == weight(destination);
+        RingWeight set = ringWeights.get(destination);
+        return set != null && set.hasOperatorWeight() && set.operatorWeight() == weight(destination);
     }
 
     /** Whether a destination has the weight that an operator has set, and a binding's key repeats it. */

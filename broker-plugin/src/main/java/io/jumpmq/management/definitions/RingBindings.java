@@ -1,9 +1,9 @@
 package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Author;
-import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.RingWeight;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
 import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.plugin.RefusedException;
@@ -84,12 +84,12 @@ final class RingBindings {
     /** Whether a start leaves a queue off the ring. An empty ring needs every queue, because it drops all messages. */
     private boolean staysRetired(Command.Bind bind) {
         return !existing.isEmpty()
-                && authored(bind).filter(AuthoredWeight::isRetiredByBroker).isPresent();
+                && authored(bind).filter(RingWeight::isRetiredByBroker).isPresent();
     }
 
-    private Optional<AuthoredWeight> authored(Command.Bind bind) {
+    private Optional<RingWeight> authored(Command.Bind bind) {
         return Optional.ofNullable(plan.catalog().vhost(ring.vhost()))
-                .map(vhost -> vhost.authoredWeights().of(ring.name(), bind.kind(), bind.destination()));
+                .map(vhost -> vhost.ringWeights().of(ring.name(), bind.kind(), bind.destination()));
     }
 
     /** The weight that the file gives each destination, in the file's order. */
@@ -128,7 +128,7 @@ final class RingBindings {
     private Optional<Command> recording(ObjectName destination, Command.Bind bind) {
         Optional<Integer> ofEarlierFile = authored(bind)
                 .filter(set -> set.author().role() == Author.Role.FILE)
-                .map(AuthoredWeight::weight);
+                .map(RingWeight::weight);
         return weightOf(bind)
                 .filter(weight -> existing.pin(destination).isEmpty())
                 .filter(weight -> weight != existing.weight(destination)

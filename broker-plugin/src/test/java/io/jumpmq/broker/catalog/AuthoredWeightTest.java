@@ -64,11 +64,11 @@ class AuthoredWeightTest {
         return new Command.RecordWeight(V, "x", new Command.Weight(QUEUE, "a", weight), Author.FILE);
     }
 
-    private List<AuthoredWeight> records() {
-        return node.vhost().authoredWeights().of("x");
+    private List<RingWeight> records() {
+        return node.vhost().ringWeights().of("x");
     }
 
-    private AuthoredWeight record() {
+    private RingWeight record() {
         assertThat(records()).hasSize(1);
         return records().get(0);
     }
@@ -142,11 +142,11 @@ class AuthoredWeightTest {
             bind("q" + i, 1);
             set("q" + i, 0);
             delete("q" + i);
-            assertThat(node.vhost().authoredWeights().count("x")).isLessThan(AuthoredWeightRules.MAX_DELETED + 5);
+            assertThat(records()).hasSizeLessThan(AuthoredWeightRules.MAX_DELETED + 5);
         }
 
         assertThat(records())
-                .extracting(AuthoredWeight::destination)
+                .extracting(RingWeight::destination)
                 .contains("a", "q50", "q" + (queues - 1))
                 .doesNotContain("q0");
     }
@@ -164,7 +164,7 @@ class AuthoredWeightTest {
         for (Runnable step : steps) {
             step.run();
             behind.catalog.applyAll(CatalogDifference.between(behind.catalog, node.catalog.snapshot()));
-            assertThat(behind.vhost().authoredWeights().of("x")).isEqualTo(records());
+            assertThat(behind.vhost().ringWeights().of("x")).isEqualTo(records());
         }
         assertThat(records()).isEmpty();
     }

@@ -66,7 +66,7 @@ class OperatorWeightTest {
     }
 
     private List<Command.Weight> pins() {
-        return node.vhost().operatorWeights().pins("x");
+        return node.vhost().ringWeights().pins("x");
     }
 
     private void found() {
@@ -79,9 +79,9 @@ class OperatorWeightTest {
         set(3);
         bind("a", "1");
         assertThat(weight()).isEqualTo(1);
-        assertThat(node.vhost().operatorWeights().of("x")).singleElement().matches(set -> set.isUndoneAt(1));
+        assertThat(node.vhost().ringWeights().of("x")).singleElement().matches(set -> set.isUndoneAt(1));
         set(1);
-        assertThat(node.vhost().operatorWeights().isEmpty()).isTrue();
+        assertThat(node.vhost().ringWeights().of("x")).isEmpty();
     }
 
     @Test
@@ -192,8 +192,8 @@ class OperatorWeightTest {
         for (Runnable step : steps) {
             step.run();
             behind.catalog.applyAll(CatalogDifference.between(behind.catalog, node.catalog.snapshot()));
-            assertThat(behind.vhost().operatorWeights().of("x"))
-                    .isEqualTo(node.vhost().operatorWeights().of("x"));
+            assertThat(behind.vhost().ringWeights().of("x"))
+                    .isEqualTo(node.vhost().ringWeights().of("x"));
         }
     }
 

@@ -206,7 +206,7 @@ final class Topology {
         source.requireType();
         requireShort("routing key", bind.key());
         accept(() -> source.router().validate(new BindingRecord(destination, bind.key(), bind.arguments())));
-        Change.BindingAdded added = vhost.operatorWeights()
+        Change.BindingAdded added = vhost.ringWeights()
                 .pinned(new Change.BindingAdded(
                         vhost.name(), bind.source(), bind.kind(), bind.destination(), bind.key(), bind.arguments()))
                 .orElse(null);

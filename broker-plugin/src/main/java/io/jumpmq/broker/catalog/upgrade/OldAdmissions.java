@@ -11,6 +11,7 @@ import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSetting;
 import io.jumpmq.broker.catalog.RingSettings;
+import io.jumpmq.broker.catalog.RingWeight;
 import io.jumpmq.broker.catalog.SettingRule;
 import io.jumpmq.broker.catalog.Shovel;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -112,7 +113,7 @@ final class OldAdmissions {
         refuse(
                 CatalogFeature.OPERATOR_WEIGHTS,
                 "records of the ring weights that operators have set or pinned",
-                vhost -> !vhost.operatorWeights().isEmpty());
+                vhost -> vhost.ringWeights().anyMatch(RingWeight::hasOperatorWeight));
         refuse(
                 CatalogFeature.HASH_SEEDS,
                 "rings with a " + ConsistentHashExchange.SEED,
@@ -120,7 +121,7 @@ final class OldAdmissions {
         refuse(
                 CatalogFeature.AUTHORED_WEIGHTS,
                 "records of who has set the rings' weights",
-                vhost -> !vhost.authoredWeights().isEmpty());
+                vhost -> vhost.ringWeights().anyMatch(RingWeight::hasRecordedAuthor));
     }
 
     private void checkOthers() {

@@ -1,9 +1,9 @@
 package io.jumpmq.management.api.rings;
 
 import io.jumpmq.broker.catalog.Author;
-import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.RingWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.RingMember;
@@ -41,7 +41,7 @@ public final class AuthorDocuments {
                                 DestinationKind.of(member.destination()),
                                 member.destination().name()),
                         weight));
-        List<Map<String, Object>> authors = vhost.authoredWeights().of(exchange).stream()
+        List<Map<String, Object>> authors = vhost.ringWeights().of(exchange).stream()
                 .filter(set -> set.isRetiredByBroker() || isByNamedOperator(set))
                 .filter(set -> set.weight() == weights.getOrDefault(List.of(set.kind(), set.destination()), 0))
                 .map(AuthorDocuments::document)
@@ -52,12 +52,12 @@ public final class AuthorDocuments {
         return ring;
     }
 
-    private static boolean isByNamedOperator(AuthoredWeight set) {
+    private static boolean isByNamedOperator(RingWeight set) {
         return set.author().role() == Author.Role.OPERATOR
                 && !set.author().name().isEmpty();
     }
 
-    private static Map<String, Object> document(AuthoredWeight set) {
+    private static Map<String, Object> document(RingWeight set) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("destination", set.destination());
         map.put("destination_type", Documents.kind(set.kind()));

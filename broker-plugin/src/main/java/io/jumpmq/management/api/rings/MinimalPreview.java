@@ -65,9 +65,9 @@ final class MinimalPreview {
 
     private static boolean isPinned(Call call, RingMember member) {
         return call.visibleVhost()
-                        .operatorWeights()
-                        .pin(call.at("exchange"), DestinationKind.of(member.destination()), name(member))
-                != null;
+                .ringWeights()
+                .of(call.at("exchange"), DestinationKind.of(member.destination()), name(member))
+                .pinned();
     }
 
     private static void refuse(String reason) {

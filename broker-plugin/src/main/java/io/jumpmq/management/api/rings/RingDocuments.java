@@ -64,7 +64,7 @@ public final class RingDocuments {
 
     /** A ring's pins, each with its destination and weight. */
     static List<Pin> pins(VirtualHost vhost, String exchange) {
-        return vhost.operatorWeights().pins(exchange).stream()
+        return vhost.ringWeights().pins(exchange).stream()
                 .map(pin -> new Pin(new DestinationName(pin.destination(), Documents.kind(pin.kind())), pin.weight()))
                 .toList();
     }

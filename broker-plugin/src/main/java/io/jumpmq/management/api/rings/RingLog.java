@@ -1,11 +1,11 @@
 package io.jumpmq.management.api.rings;
 
 import io.jumpmq.broker.BrokerListener;
-import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.RingWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -48,9 +48,9 @@ public final class RingLog implements BrokerListener {
         if (!(ring.router() instanceof ConsistentHashRouter router)) {
             return;
         }
-        AuthoredWeight set = vhost.authoredWeights().of(added.source(), added.kind(), added.destination());
+        RingWeight set = vhost.ringWeights().of(added.source(), added.kind(), added.destination());
         Rebinds.Rebind rebind = router.rebinds().latest();
-        if (set != null && set.isUndoneAt(Integer.parseInt(added.key()))) {
+        if (set.isUndoneAt(Integer.parseInt(added.key()))) {
             List<RingHistory.Entry> history = router.history();
             UndoneWeight undone = new UndoneWeight(ring, set, Integer.parseInt(added.key()));
             LOG.warn(

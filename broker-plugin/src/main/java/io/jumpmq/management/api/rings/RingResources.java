@@ -126,7 +126,7 @@ public final class RingResources {
                         call -> export(
                                 call,
                                 router(call).state(),
-                                call.visibleVhost().operatorWeights().pins(call.at("exchange"))));
+                                call.visibleVhost().ringWeights().pins(call.at("exchange"))));
     }
 
     /**

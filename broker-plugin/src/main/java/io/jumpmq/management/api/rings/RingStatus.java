@@ -231,9 +231,9 @@ final class RingStatus {
                 count(counts, "messages_unacknowledged"),
                 count(counts, "consumers"),
                 call.visibleVhost()
-                                .operatorWeights()
-                                .pin(call.at("exchange"), DestinationKind.of(destination), destination.name())
-                        != null,
+                        .ringWeights()
+                        .of(call.at("exchange"), DestinationKind.of(destination), destination.name())
+                        .pinned(),
                 settleRate(queue),
                 replication == null ? null : Listing.map(replication));
     }

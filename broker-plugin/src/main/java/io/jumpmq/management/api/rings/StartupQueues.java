@@ -1,6 +1,5 @@
 package io.jumpmq.management.api.rings;
 
-import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.Listing;
@@ -27,10 +26,9 @@ final class StartupQueues {
         all.put(
                 FIELD,
                 node.startupBindings().of(vhost.name(), ring).stream()
-                        .filter(queue -> {
-                            AuthoredWeight set = vhost.authoredWeights().of(ring, DestinationKind.QUEUE, queue);
-                            return set == null || !set.isRetiredByBroker();
-                        })
+                        .filter(queue -> !vhost.ringWeights()
+                                .of(ring, DestinationKind.QUEUE, queue)
+                                .isRetiredByBroker())
                         .toList());
         return all;
     }

@@ -1,9 +1,9 @@
 package io.jumpmq.management.api.rings;
 
 import io.jumpmq.broker.catalog.Author;
-import io.jumpmq.broker.catalog.AuthoredWeight;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.RingWeight;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.Authors;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param weight the destination's weight now
  */
-public record UndoneWeight(ExchangeRecord ring, AuthoredWeight set, int weight) {
+public record UndoneWeight(ExchangeRecord ring, RingWeight set, int weight) {
 
     /** Those of one ring, sorted by destination. */
     static List<UndoneWeight> on(VirtualHost vhost, ExchangeRecord ring) {
-        List<AuthoredWeight> all = vhost.authoredWeights().of(ring.name());
+        List<RingWeight> all = vhost.ringWeights().of(ring.name());
         if (all.isEmpty() || !(ring.router() instanceof ConsistentHashRouter router)) {
             return List.of();
         }
@@ -68,7 +68,7 @@ public record UndoneWeight(ExchangeRecord ring, AuthoredWeight set, int weight) 
                 DestinationKind.of(member.destination()), member.destination().name());
     }
 
-    private static List<Object> nameOf(AuthoredWeight set) {
+    private static List<Object> nameOf(RingWeight set) {
         return List.of(set.kind(), set.destination());
     }
 
