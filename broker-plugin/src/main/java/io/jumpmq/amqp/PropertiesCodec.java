@@ -35,11 +35,17 @@ public final class PropertiesCodec {
     private PropertiesCodec() {}
 
     /**
-     * Decodes properties.
+     * Decodes properties. A correlation id or a message id may be binary, and is then {@linkplain ShortString#readEscaped
+     * percent-encoded}.
      *
      * @throws AmqpException when they are malformed
      */
     public static MessageProperties decode(byte[] encoded) {
+        return decode(encoded, true);
+    }
+
+    /** As {@link #decode(byte[])}, but a binary id counts as malformed unless it is allowed. */
+    public static MessageProperties decode(byte[] encoded, boolean allowsBinaryIds) {
         ByteBuf in = Unpooled.wrappedBuffer(encoded);
         try {
             int flags = in.readUnsignedShort();
@@ -52,10 +58,10 @@ public final class PropertiesCodec {
                     (flags & HEADERS) == 0 ? null : FieldTable.read(in),
                     (flags & DELIVERY_MODE) == 0 ? null : Integer.valueOf(in.readUnsignedByte()),
                     (flags & PRIORITY) == 0 ? null : Integer.valueOf(in.readUnsignedByte()),
-                    (flags & CORRELATION_ID) == 0 ? null : ShortString.read(in),
+                    (flags & CORRELATION_ID) == 0 ? null : id(in, allowsBinaryIds),
                     (flags & REPLY_TO) == 0 ? null : ShortString.read(in),
                     (flags & EXPIRATION) == 0 ? null : ShortString.read(in),
-                    (flags & MESSAGE_ID) == 0 ? null : ShortString.read(in),
+                    (flags & MESSAGE_ID) == 0 ? null : id(in, allowsBinaryIds),
                     (flags & TIMESTAMP) == 0 ? null : Long.valueOf(in.readLong()),
                     (flags & TYPE) == 0 ? null : ShortString.read(in),
                     (flags & USER_ID) == 0 ? null : ShortString.read(in),
@@ -68,6 +74,10 @@ public final class PropertiesCodec {
         } catch (IndexOutOfBoundsException e) {
             throw FieldTable.malformed("truncated content properties");
         }
+    }
+
+    private static String id(ByteBuf in, boolean mayBeBinary) {
+        return mayBeBinary ? ShortString.readEscaped(in) : ShortString.read(in);
     }
 
     /** The flags of encoded properties, which tell which ones are present. */

@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import java.util.HexFormat;
+import java.util.UUID;
 
 /** Reads and writes AMQP short strings: a length octet followed by up to 255 bytes of UTF-8. */
 public final class ShortString {
     public static final int MAX_BYTES = 255;
 
     private static final String MORE = "...";
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     /** The character that a decoder substitutes for invalid UTF-8. */
     private static final char REPLACEMENT = '\uFFFD';
@@ -40,6 +43,35 @@ public final class ShortString {
         if (!ByteBufUtil.isText(in, start, length, UTF_8)) {
             throw new AmqpException(ReplyCode.FRAME_ERROR, "Malformed UTF-8 in shortstr");
         }
+    }
+
+    /**
+     * Reads a short string, and percent-encodes it if it is not UTF-8. If the result is too long for a short string, a digest
+     * of the bytes replaces its end, so that different values stay different.
+     */
+    public static String readEscaped(ByteBuf in) {
+        int length = in.readUnsignedByte();
+        int start = in.readerIndex();
+        String text = in.readCharSequence(length, UTF_8).toString();
+        return text.indexOf(REPLACEMENT) < 0 || ByteBufUtil.isText(in, start, length, UTF_8)
+                ? text
+                : escape(ByteBufUtil.getBytes(in, start, length));
+    }
+
+    private static String escape(byte[] bytes) {
+        StringBuilder text = new StringBuilder();
+        for (byte octet : bytes) {
+            if (octet < ' ' || octet > '~' || octet == '%') {
+                text.append('%').append(HEX.toHexDigits(octet));
+            } else {
+                text.append((char) octet);
+            }
+        }
+        if (text.length() > MAX_BYTES) {
+            String digest = "-" + UUID.nameUUIDFromBytes(bytes);
+            text.replace(MAX_BYTES - digest.length(), text.length(), digest);
+        }
+        return text.toString();
     }
 
     /** Reads a short string as raw bytes. */

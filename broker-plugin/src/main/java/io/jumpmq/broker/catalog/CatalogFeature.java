@@ -90,7 +90,12 @@ public enum CatalogFeature {
     SPREAD_CONSUMERS(10, Start.KNOWN),
     EXPECTED_WAITS(10, Start.KNOWN),
     /** Any invalid value of an option matches a stored one that is invalid too, since both are ignored. */
-    ANY_IGNORED_VALUE(10, Start.KNOWN);
+    ANY_IGNORED_VALUE(10, Start.KNOWN),
+
+    // Version 11: release 2.0.0.
+
+    /** A message's correlation id and message id may be binary. Earlier nodes cannot decode such a message. */
+    BINARY_IDS(11, Start.KNOWN);
 
     /**
      * When a feature begins to apply. The two differ in a cluster that an earlier release founded at version 1, until its second

@@ -52,7 +52,10 @@ final class ChannelMachine {
         this.connection = connection;
         BrokerCounters totals = connection.context().broker().counters();
         this.counters = ChannelCounters.within(totals.channels(loop(), connection.vhost()));
-        this.content = new ContentAssembly(connection.sizeLimit(), connection.memory());
+        this.content = new ContentAssembly(
+                connection.sizeLimit(),
+                connection.memory(),
+                connection.context().broker().catalog().cluster());
         this.replies = new DirectReplies(connection.context().broker().replies());
         this.topology = new ChannelTopology(this, connection);
         ContentWriter writer = new ContentWriter(number, connection);

@@ -2,6 +2,8 @@ package io.jumpmq.session.amqp091;
 
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.PropertiesCodec;
+import io.jumpmq.broker.catalog.CatalogFeature;
+import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.session.HeldMemory;
 import io.jumpmq.session.MessageSizeLimit;
@@ -34,6 +36,7 @@ final class ContentAssembly {
 
     private final MessageSizeLimit sizeLimit;
     private final HeldMemory memory;
+    private final boolean allowsBinaryIds;
     private Expects expects = Expects.METHOD;
     private MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.NONE);
     private byte[] body = NO_BODY;
@@ -41,9 +44,10 @@ final class ContentAssembly {
     private int received;
     private int heldBytes;
 
-    ContentAssembly(MessageSizeLimit sizeLimit, HeldMemory memory) {
+    ContentAssembly(MessageSizeLimit sizeLimit, HeldMemory memory, ClusterRecord cluster) {
         this.sizeLimit = sizeLimit;
         this.memory = memory;
+        this.allowsBinaryIds = cluster.has(CatalogFeature.BINARY_IDS);
     }
 
     /** Starts a message: a header frame must come next. */
@@ -113,7 +117,7 @@ final class ContentAssembly {
         }
         byte[] taken = new byte[length];
         in.getBytes(index, taken);
-        PropertiesCodec.decode(taken); // Rejects malformed properties before anything relies on them.
+        PropertiesCodec.decode(taken, allowsBinaryIds); // Rejects malformed properties before anything relies on them.
         header = BasicFormat.INSTANCE.header(taken);
     }
 

@@ -1,8 +1,5 @@
 package io.jumpmq.session.amqp091;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.jumpmq.amqp.PropertiesCodec;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
@@ -10,17 +7,13 @@ import io.jumpmq.value.ShortString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.util.HexFormat;
-import java.util.UUID;
 
 /**
  * Percent-encodes the properties and header names of a shovelled message that are not UTF-8, such as a binary correlation id.
- * RabbitMQ delivers them, but every part of this broker relies on text. Values that differ stay different, so that
+ * RabbitMQ delivers them, but the destination may accept only text. Values that differ stay different, so that
  * deduplication discards no message because of the encoding.
  */
 public final class Utf8Properties {
-    private static final HexFormat HEX = HexFormat.of().withUpperCase();
-
     /** Deeper tables are copied as they are; {@link FieldTable} refuses them. */
     private static final int MAX_DEPTH = 32;
 
@@ -33,7 +26,7 @@ public final class Utf8Properties {
      */
     public static byte[] of(byte[] properties) {
         try {
-            var unused = PropertiesCodec.decode(properties);
+            var unused = PropertiesCodec.decode(properties, /* allowsBinaryIds= */ false);
             return properties;
         } catch (AmqpException e) {
             byte[] encoded = copy(Unpooled.wrappedBuffer(properties));
@@ -95,24 +88,6 @@ public final class Utf8Properties {
     }
 
     private static void copyText(ByteBuf in, ByteBuf out) {
-        byte[] bytes = ShortString.readBytes(in);
-        ShortString.write(out, ByteBufUtil.isText(Unpooled.wrappedBuffer(bytes), UTF_8) ? bytes : encode(bytes));
-    }
-
-    /** If the result is too long for a short string, a digest of the bytes replaces its end. */
-    private static byte[] encode(byte[] bytes) {
-        StringBuilder text = new StringBuilder();
-        for (byte octet : bytes) {
-            if (octet < ' ' || octet > '~' || octet == '%') {
-                text.append('%').append(HEX.toHexDigits(octet));
-            } else {
-                text.append((char) octet);
-            }
-        }
-        if (text.length() > ShortString.MAX_BYTES) {
-            String digest = "-" + UUID.nameUUIDFromBytes(bytes);
-            text.replace(ShortString.MAX_BYTES - digest.length(), text.length(), digest);
-        }
-        return text.toString().getBytes(US_ASCII);
+        ShortString.write(out, ShortString.readEscaped(in));
     }
 }

@@ -24,7 +24,7 @@ public final class Segment {
      * Every release that writes a new kind of record raises it, so that earlier releases refuse the files instead of taking
      * them for damaged.
      */
-    public static final int VERSION = 5;
+    public static final int VERSION = 6;
 
     public final long number;
     public final Disk.File file;
