@@ -187,7 +187,10 @@ public final class QueueArguments {
         return new RetrySettings(type, min, max, multiplier, pauses, failsNacks, floor, incidents(ownLimit));
     }
 
-    /** Outages are detected by default wherever they could make healthy messages reach a delivery limit. */
+    /**
+     * Bad messages in an idle queue look like an outage. Users who have set a limit expect them to reach it, so an outage
+     * then excuses a message only for a while, unless they have asked for outage detection.
+     */
     private RetrySettings.Incidents incidents(OptionalInt ownLimit) {
         Object detection = value(QueueSetting.OUTAGE_DETECTION);
         boolean isAskedFor = Boolean.TRUE.equals(detection) && declared.elastic();
@@ -196,7 +199,8 @@ public final class QueueArguments {
                 hasElasticType,
                 hasElasticType && ownLimit.isEmpty(),
                 isAskedFor || (detection == null && (hasElasticType || isLimited)),
-                hasElasticType || isAskedFor);
+                hasElasticType || isAskedFor,
+                detection == null && isLimited);
     }
 
     private DeliveryLimits limits(QueueSetting rate, QueueSetting maxUnacked) {

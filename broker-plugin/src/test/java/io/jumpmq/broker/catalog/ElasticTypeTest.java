@@ -136,7 +136,7 @@ class ElasticTypeTest {
                         false,
                         false,
                         0,
-                        new RetrySettings.Incidents(true, false, true, true)));
+                        new RetrySettings.Incidents(true, false, true, true, true)));
         assertThat(settings.deliveryLimit()).hasValue(50);
         assertThat(settings.deadLettersAtLeastOnce()).isFalse();
         assertThat(settings.deduplication()).isEqualTo(new DeduplicationSettings(600_000, new IdSource("id")));

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import static io.jumpmq.broker.queue.settings.RetrySettings.Incidents.MAX_EXCUSED_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.settings.RetrySettings.Incidents;
@@ -10,16 +11,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * An elastic queue with a delivery limit of its own meets an outage, and then poison messages.
- * No healthy message may reach the limit in the outage, and each poison message must reach it in bounded time.
- * Poison messages that look like an outage do so once healthy messages arrive.
+ * An elastic queue with a delivery limit of its own meets an outage, and then poison messages while it is otherwise idle, or
+ * ahead of each key's healthy ones. No healthy message may reach the limit in the outage, and each poison message must reach it in bounded time.
  */
 final class LimitStory extends Story {
     static final String OUTAGES = "outages that outlast the retries";
     static final String FALSE_OUTAGES = "poison messages that look like an outage";
     static final String FEW_POISON = "poison messages that are too few for an outage";
 
-    private static final long MAX_OUTAGE_MILLIS = 4 * 3_600_000;
     private static final long PROBE_MILLIS = 5_000;
     private static final long MAX_DELAY_MILLIS = 64_000;
 
@@ -27,7 +26,7 @@ final class LimitStory extends Story {
     private final boolean hasTenants = random.nextBoolean();
     private final ScriptedQueue test =
             new ScriptedQueue((hasTenants ? ScriptedQueue.withTenants(Map.of()) : ScriptedQueue.elastic())
-                    .retry(ScriptedQueue.retry(new Incidents(true, false, true, false)))
+                    .retry(ScriptedQueue.retry(new Incidents(true, false, true, false, true)))
                     .deliveryLimit(limit));
 
     LimitStory(long seed) {
@@ -50,7 +49,7 @@ final class LimitStory extends Story {
 
     private void outage() {
         Set<String> waiting = new HashSet<>(publish("healthy", random.nextInt(Incidents.OUTAGE_KEYS, 200)));
-        long millis = random.nextLong(MAX_OUTAGE_MILLIS);
+        long millis = random.nextLong(MAX_EXCUSED_MILLIS - 2 * MAX_DELAY_MILLIS);
         for (long end = test.now + millis; test.now < end; awaitDelivery()) {
             test.failHeld();
         }
@@ -68,29 +67,30 @@ final class LimitStory extends Story {
     }
 
     private void poison() {
-        int keys = publish("poison", random.nextInt(1, random.nextBoolean() ? 8 : 40))
-                .size();
+        List<String> poison = publish("poison", random.nextInt(1, random.nextBoolean() ? 8 : 40));
+        int keys = poison.size();
+        Set<String> behind = new HashSet<>();
+        if (random.nextBoolean()) {
+            poison.forEach(name -> behind.add(name + "#healthy"));
+            test.publish(behind.stream().sorted().toArray(String[]::new));
+        }
         boolean looksLikeOutage = keys >= Incidents.OUTAGE_KEYS;
         counts.add(looksLikeOutage ? FALSE_OUTAGES : FEW_POISON);
         // Each attempt waits for its delay, and then for its turn as a probe.
-        long deadline = test.now + (limit + 2) * (MAX_DELAY_MILLIS + keys * PROBE_MILLIS);
-        for (int round = 0; test.output.deadLetters.size() < keys; round++) {
-            if (looksLikeOutage) {
-                publish("healthy" + round + "-", 1);
-            }
-            test.pass(PROBE_MILLIS);
+        long deadline = test.now
+                + (looksLikeOutage ? MAX_EXCUSED_MILLIS : 0)
+                + (limit + 2) * (MAX_DELAY_MILLIS + keys * PROBE_MILLIS);
+        while (test.output.deadLetters.size() < keys || !behind.isEmpty()) {
+            awaitDelivery();
             assertThat(test.now).as("the time of an attempt").isLessThanOrEqualTo(deadline);
             for (String held : test.held()) {
-                if (held.contains("healthy")) {
+                if (behind.remove(held)) {
                     test.ack(held);
                 } else {
                     test.fail(held);
                 }
             }
         }
-        assertThat(test.output.deadLetters)
-                .hasSize(keys)
-                .noneMatch(letter -> letter.toString().contains("healthy"));
     }
 
     private void awaitDelivery() {

@@ -66,9 +66,10 @@ final class Attempts {
         boolean isLast = isLastFailure || (countsTimeout && key.timeouts + 1 >= MAX_TIMEOUTS);
 
         Outage.Excuse excuse = outages.failed(key, entry, requeue.recipient() == Recipient.GET, isLast, nowMillis);
-        if (excuse == Outage.Excuse.WAIT) {
+        boolean isExcusable = retry.incidents().excusesAfter(nowMillis - key.sinceMillis);
+        if (isExcusable && excuse == Outage.Excuse.WAIT) {
             return Cost.WAIT_FOR_SERVICE;
-        } else if (excuse == Outage.Excuse.RETRY && isFailure) {
+        } else if (isExcusable && excuse == Outage.Excuse.RETRY && isFailure) {
             return Cost.EXCUSED;
         }
         key.timeouts += countsTimeout ? 1 : 0;

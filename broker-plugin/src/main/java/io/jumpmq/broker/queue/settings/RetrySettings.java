@@ -41,13 +41,32 @@ public record RetrySettings(
      * @param limitsTimeouts whether a message reaches the delivery limit at its second timeout
      * @param probesOutages whether the queue only sends probes during an outage, and counts no failures
      * @param hasJitter whether delays vary, so that keys which have failed together are not retried together
+     * @param limitsExcuses whether a message's failures count even in an outage, once it has failed for {@link
+     *     #MAX_EXCUSED_MILLIS}
      */
     public record Incidents(
-            boolean timesOutMessages, boolean limitsTimeouts, boolean probesOutages, boolean hasJitter) {
+            boolean timesOutMessages,
+            boolean limitsTimeouts,
+            boolean probesOutages,
+            boolean hasJitter,
+            boolean limitsExcuses) {
         /** The number of different keys that must fail in a row to show an outage. */
         public static final int OUTAGE_KEYS = 5;
 
+        /** Longer than most outages, and about as long as the retries that the default delivery limit allows. */
+        public static final long MAX_EXCUSED_MILLIS = 3_600_000;
+
         public static final Incidents NONE = new Incidents(false, false, false, false);
+
+        /** Settings under which an outage excuses failures for as long as it lasts. */
+        public Incidents(boolean timesOutMessages, boolean limitsTimeouts, boolean probesOutages, boolean hasJitter) {
+            this(timesOutMessages, limitsTimeouts, probesOutages, hasJitter, false);
+        }
+
+        /** Whether an outage still excuses a message that has been failing for this long. */
+        public boolean excusesAfter(long failingMillis) {
+            return !limitsExcuses || failingMillis < MAX_EXCUSED_MILLIS;
+        }
     }
 
     /** Which messages are delayed. */
