@@ -3,6 +3,7 @@ package io.jumpmq.app;
 import io.jumpmq.app.cluster.Membership;
 import io.jumpmq.app.plugins.MissingPlugins;
 import io.jumpmq.app.plugins.Plugins;
+import io.jumpmq.app.startup.LostExchangeLog;
 import io.jumpmq.app.startup.StartReport;
 import io.jumpmq.app.watchdog.BackgroundLog;
 import io.jumpmq.app.watchdog.StartWatchdog;
@@ -96,6 +97,7 @@ final class RunningBroker implements AutoCloseable {
         node.broker().listen(new RingLog(node.broker().catalog()));
         IgnoredSettingsLog.follow(node.broker());
         node.broker().queues().reportTo(QueueEventLog::log);
+        node.broker().commands().reportLostExchangesTo(LostExchangeLog::log);
         this.authenticator = settings.authenticator(node.broker(), guard);
         this.server = new AmqpServer(
                 settings.protocols,

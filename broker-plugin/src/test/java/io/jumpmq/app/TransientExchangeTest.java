@@ -187,6 +187,28 @@ class TransientExchangeTest {
         connection.createChannel().exchangeDeclarePassive("ring");
     }
 
+    @Test
+    void theLogNamesTheFirstDeletedExchangesAndCountsTheOthers() throws Exception {
+        Channel channel = restart();
+        for (int i = 10; i < 33; i++) {
+            declareWithTransientQueue(channel, "ring-" + i);
+        }
+        channel.exchangeDeclare("kept", RING, true);
+        channel.queueBind("transient", "kept", "1");
+
+        try (CapturedLog log = new CapturedLog("jumpmq.server")) {
+            restart();
+
+            assertThat(log.lines())
+                    .filteredOn(line -> line.contains("The restart deleted"))
+                    .hasSize(21)
+                    .startsWith("INFO The restart deleted the exchange 'ring-10' in vhost '/' with its bindings and any"
+                            + " weights, because neither the exchange nor its queues were durable. To keep the exchange,"
+                            + " declare it or its queues durable")
+                    .endsWith("INFO The restart deleted 3 more exchanges for the same reason");
+        }
+    }
+
     private static void declareWithTransientQueue(Channel channel, String ring) throws IOException {
         channel.exchangeDeclare(ring, RING);
         channel.queueDeclare("transient", false, false, false, null);

@@ -34,11 +34,11 @@ public final class LostQueues {
      *
      * @return the commands that delete the exchanges that are left without bindings
      */
-    public List<Command> noteStart(Incarnation now) {
+    public List<Command.DeleteExchange> noteStart(Incarnation now) {
         if (!isOnlyNode()) {
             return List.of();
         }
-        List<Command> deletions = new ArrayList<>();
+        List<Command.DeleteExchange> deletions = new ArrayList<>();
         Set<ExchangeRecord> visited = new HashSet<>();
         for (VirtualHost vhost : catalog.inOrder()) {
             for (ExchangeRecord exchange : vhost.exchangesInOrder()) {
