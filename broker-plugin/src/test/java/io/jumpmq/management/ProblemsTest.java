@@ -573,7 +573,19 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
-    void anUnboundQueueIsListedUntilItsMessagesHaveMoved() throws Exception {
+    void anUnboundQueueIsListedOnlyWhileItHasMessagesOfItsRing() throws Exception {
+        // These queues come first, so their rows would appear no later than the expected ones.
+        channel.exchangeDeclare("left", "x-consistent-hash");
+        declare("reused", Map.of());
+        channel.queueBind("reused", "left", "1");
+        channel.queueUnbind("reused", "left", "1");
+        publish("", "reused", Map.of(), "nightly");
+        declare("emptied", Map.of());
+        channel.queueBind("emptied", "left", "1");
+        publish("left", "key", Map.of(), "m");
+        channel.queueUnbind("emptied", "left", "1");
+        assertThat(channel.queuePurge("emptied").getMessageCount()).isOne();
+        publish("", "emptied", Map.of(), "nightly");
         for (String ring : List.of("plain", "ordered")) {
             Map<String, Object> arguments =
                     ring.equals("ordered") ? Map.of("x-ordered", true, "x-ordered-timeout", 0) : Map.of();
@@ -581,9 +593,9 @@ class ProblemsTest extends KeyScenario {
             declare(ring + "-goes", Map.of());
             declare(ring + "-stays", Map.of());
             channel.queueBind(ring + "-goes", ring, "1");
+            publish(ring, "key", Map.of(), "m");
             channel.queueBind(ring + "-stays", ring, "1");
             channel.basicConsume(ring + "-stays", true, (tag, delivery) -> {}, tag -> {});
-            publish("", ring + "-goes", Map.of(), "m");
             channel.queueUnbind(ring + "-goes", ring, "1");
         }
 

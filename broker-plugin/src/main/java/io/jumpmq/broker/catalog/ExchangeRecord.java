@@ -12,6 +12,7 @@ import io.jumpmq.plugin.Router;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -47,8 +48,11 @@ public final class ExchangeRecord implements Destination {
     /** The binding of each destination, if the exchange allows only one. Only the catalog's loop uses it. */
     final Map<Destination, BindingRecord> current = new LinkedHashMap<>();
 
-    /** The bindings that have this exchange as their destination. Only the catalog's loop uses them. */
-    final Set<SourcedBinding> incoming = new LinkedHashSet<>();
+    /**
+     * The bindings that have this exchange as their destination. Only the catalog's loop changes them. Other threads may read
+     * them only with {@code forEach}, which holds the lock.
+     */
+    final Set<SourcedBinding> incoming = Collections.synchronizedSet(new LinkedHashSet<>());
 
     /** The steps that all policies take to match its name; see {@link PolicyCost}. Only the catalog's loop uses it. */
     long policySteps;

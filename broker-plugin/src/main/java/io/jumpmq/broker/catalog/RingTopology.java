@@ -134,6 +134,29 @@ public final class RingTopology {
         return rings;
     }
 
+    /** The names of the exchanges whose messages can reach a ring: its own, and those that lead to it by bindings or as their alternate. */
+    public Set<String> entrances(ExchangeRecord ring) {
+        Map<String, List<ExchangeRecord>> byAlternate = new HashMap<>();
+        for (ExchangeRecord exchange : vhost.exchanges()) {
+            String alternate = exchange.alternate();
+            if (alternate != null) {
+                byAlternate
+                        .computeIfAbsent(alternate, unused -> new ArrayList<>())
+                        .add(exchange);
+            }
+        }
+        Set<String> names = new HashSet<>();
+        Deque<ExchangeRecord> pending = new ArrayDeque<>(List.of(ring));
+        while (!pending.isEmpty()) {
+            ExchangeRecord exchange = pending.remove();
+            if (names.add(exchange.name())) {
+                exchange.incoming.forEach(binding -> pending.add(binding.source()));
+                pending.addAll(byAlternate.getOrDefault(exchange.name(), List.of()));
+            }
+        }
+        return names;
+    }
+
     /** Whether an ordered ring waits for any queue's older messages. */
     public boolean isWaiting(ExchangeRecord ring) {
         return awaited.containsKey(ring.name());

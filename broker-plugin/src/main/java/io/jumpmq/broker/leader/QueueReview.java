@@ -15,7 +15,7 @@ final class QueueReview {
     static NextReview submit(QueueRecord queue, MessageQueue core, Loop loop, RingLookup rings) {
         boolean isUnserved = core.ready() > 0 && core.figures().consumers() == 0;
         boolean hasConsumersToReview =
-                queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.keepsDeadLetters();
+                queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.oldestExchange() != null;
         // A plain queue is measured while it is on a ring and has messages, and once more afterwards.
         boolean wasMeasured = core.statistics().isMeasuredOnRing();
         boolean hasMessages = core.ready() > 0 || core.unacknowledged() > 0;

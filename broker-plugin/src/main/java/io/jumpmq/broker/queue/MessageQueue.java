@@ -67,7 +67,7 @@ public final class MessageQueue {
     private final Consumers consumers;
     private final Lease lease;
     private final QueueLifecycle lifecycle;
-    private final KeptDeadLetters keptDeadLetters;
+    private final OldestMessage oldest;
     private final OneTimeShovels shovels = new OneTimeShovels(this);
 
     // A change of the key or tenant replaces these.
@@ -88,7 +88,7 @@ public final class MessageQueue {
         this.consumers = assembly.parts().consumers();
         this.lease = assembly.parts().lease();
         this.lifecycle = new QueueLifecycle(name, settings, assembly);
-        this.keptDeadLetters = new KeptDeadLetters(name);
+        this.oldest = new OldestMessage(name);
         takeParts();
     }
 
@@ -259,7 +259,7 @@ public final class MessageQueue {
     /** Looks for consumers that hang, or whose settings limit an elastic queue. It is called periodically. */
     public void reviewConsumers(long nowMillis) {
         deliveries.noteBacklog(nowMillis); // Covers purges, which are not given the time and so cannot call this.
-        keptDeadLetters.review(parts, settings());
+        oldest.review(parts, settings());
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);
     }
@@ -686,9 +686,14 @@ public final class MessageQueue {
         return consumers.active();
     }
 
-    /** See {@link KeptDeadLetters}. Any thread may call it. */
+    /** See {@link OldestMessage#isKeptDeadLetter}. Any thread may call it. */
     public boolean keepsDeadLetters() {
-        return keptDeadLetters.arePresent();
+        return oldest.isKeptDeadLetter();
+    }
+
+    /** See {@link OldestMessage#exchange}. Any thread may call it. */
+    public @Nullable String oldestExchange() {
+        return oldest.exchange();
     }
 
     /** See {@link Deliveries#consumerCapacity}. */

@@ -8,12 +8,14 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A queue that this node leads, and that has a {@link Membership} in a ring. Any thread may read these values; they may
@@ -21,6 +23,7 @@ import java.util.stream.Collectors;
  *
  * @param unusedMillis for how long it has had no consumer, no {@code basic.get} and no operator's pause; see {@link #unusedMillisOf}
  * @param hasUnusedBacklogSinceStart see {@link QueueLeader#hasUnusedBacklogSinceStart}; false while its messages wait as expected
+ * @param oldestExchange see {@link QueueLeader#oldestExchange}
  */
 public record RingQueue(
         ExchangeRecord ring,
@@ -28,12 +31,13 @@ public record RingQueue(
         Membership membership,
         QueueFigures figures,
         long unusedMillis,
-        boolean hasUnusedBacklogSinceStart) {
+        boolean hasUnusedBacklogSinceStart,
+        @Nullable String oldestExchange) {
     /** The {@linkplain RingTopology.Role roles} in which a queue needs a consumer. Nodes exchange these names. */
     public enum Membership {
         BOUND,
         RETIRED,
-        /** An ordered ring waits for the queue's older messages, or the queue has left its ring with messages that nobody consumes. */
+        /** An ordered ring waits for the queue's older messages, or the queue has left its ring, has no consumer, and its oldest message came through that ring. */
         UNBOUND
     }
 
@@ -54,8 +58,11 @@ public record RingQueue(
                             .ifPresent(all::add);
                 });
             }
+            Map<ExchangeRecord, Set<String>> entrances = new HashMap<>();
             formerRings.forEach((queue, ring) -> ifLed(node, ring, queue, Membership.UNBOUND)
                     .filter(RingQueue::mayBeUnserved)
+                    .filter(left ->
+                            entrances.computeIfAbsent(ring, topology::entrances).contains(left.oldestExchange))
                     .ifPresent(all::add));
         }
         return all;
@@ -87,7 +94,13 @@ public record RingQueue(
             ExchangeRecord ring, QueueRecord queue, Membership membership, QueueLeader leader, long nowMillis) {
         boolean hasUnusedBacklog = leader.hasUnusedBacklogSinceStart() && !leader.waitsAsExpected();
         return new RingQueue(
-                ring, queue, membership, leader.figures(), unusedMillisOf(leader, nowMillis), hasUnusedBacklog);
+                ring,
+                queue,
+                membership,
+                leader.figures(),
+                unusedMillisOf(leader, nowMillis),
+                hasUnusedBacklog,
+                leader.oldestExchange());
     }
 
     /**

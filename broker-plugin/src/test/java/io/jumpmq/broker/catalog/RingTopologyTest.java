@@ -115,6 +115,22 @@ class RingTopologyTest {
     }
 
     @Test
+    void aRingIsEnteredThroughBindingsAndAlternateExchanges() {
+        exchange("ring", RING, Map.of());
+        exchange("front", "topic", Map.of());
+        exchange("overflowing", "direct", Map.of("alternate-exchange", "front"));
+        exchange("behind", "fanout", Map.of());
+        bindExchange("front", "ring");
+        bindExchange("front", "overflowing");
+        bindExchange("amq.direct", "overflowing");
+        bindExchange("ring", "behind");
+        bindExchange("amq.topic", "behind");
+
+        assertThat(new RingTopology(node.vhost()).entrances(node.vhost().requireExchange("ring")))
+                .containsExactlyInAnyOrder("ring", "front", "overflowing", "amq.direct");
+    }
+
+    @Test
     void onlyAnOrderedRingKeepsAnUnboundQueue() {
         exchange("ordered", RING, Map.of("x-ordered", true));
         exchange("plain", RING, Map.of());

@@ -75,8 +75,11 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** The {@link Subscription#worker} of the single active consumer, or {@link Subscription#NO_WORKER}. Any thread may call it. */
     long activeWorker();
 
-    /** See {@code KeptDeadLetters}. Any thread may call it. */
+    /** See {@code OldestMessage.isKeptDeadLetter}. Any thread may call it. */
     boolean keepsDeadLetters();
+
+    /** See {@code OldestMessage.exchange}. Any thread may call it. */
+    @Nullable String oldestExchange();
 
     /** How long the user allows a message to wait or to stay unacknowledged; 0 if that is unknown. Any thread may call it. */
     long expectedWaitMillis();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class KeptDeadLettersTest {
+class OldestMessageTest {
     private final KeyedQueue test = new KeyedQueue(KeyedQueue.elastic());
 
     private void publishDeadLetter(DeathReason reason, String queue) {
@@ -46,5 +46,20 @@ class KeptDeadLettersTest {
         test.queue.pageOut(0);
         assertThat(isDeadLetterQueue()).isTrue();
         assertThat(test.log.loadCount).isZero();
+    }
+
+    @Test
+    void theExchangeOfAMessageOnDiskIsKnownUntilTheMessageIsGone() {
+        Message job = Letter.of("m").key("k").persistent().message();
+        test.queue.publish(
+                new Message("ring", job.routingKey(), job.header(), new byte[1]), null, QueueUnderTest.START);
+        test.queue.publish(job, null, QueueUnderTest.START);
+        test.queue.pageOut(0);
+        test.queue.reviewConsumers(QueueUnderTest.START);
+        assertThat(test.queue.oldestExchange()).isEqualTo("ring");
+
+        test.queue.purge();
+        test.queue.reviewConsumers(QueueUnderTest.START);
+        assertThat(test.queue.oldestExchange()).isNull();
     }
 }

@@ -8,13 +8,10 @@ import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.LogListener;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Tells whether a queue without consumers serves as a dead-letter queue: its oldest message has died in another queue. One
- * that has failed here was redriven, and one that will expire into a dead-letter exchange only waits for a retry. In an
- * elastic queue, a message that has only expired elsewhere was delayed, and awaits a consumer.
- */
-final class KeptDeadLetters {
+/** Examines the oldest ready message of a queue without consumers, which tells where its backlog came from. */
+final class OldestMessage {
     private static final long NONE = -1;
 
     /** The search for the oldest message ends after this many state records and dead messages. */
@@ -22,12 +19,13 @@ final class KeptDeadLetters {
 
     private final String queue;
 
-    /** The position of the message that {@link #arePresent} describes. */
+    /** The position of the message that the fields below describe. */
     private long examined = NONE;
 
-    private volatile boolean arePresent;
+    private volatile @Nullable String exchange;
+    private volatile boolean isKeptDeadLetter;
 
-    KeptDeadLetters(String queue) {
+    OldestMessage(String queue) {
         this.queue = queue;
     }
 
@@ -36,14 +34,15 @@ final class KeptDeadLetters {
         Backlog ready = parts.ready();
         if (ready instanceof DelayBacklog || parts.consumers().count() > 0 || ready.count() == 0) {
             examined = NONE;
-            arePresent = false;
+            exchange = null;
+            isKeptDeadLetter = false;
         } else if (ready.firstPosition() != examined) {
             examined = ready.firstPosition();
             QueueEntry head = ready.head();
             if (head == null) {
                 read(parts.storage().log(), settings, examined, MAX_SKIPPED);
             } else {
-                arePresent = isKept(head.message(), head.expiresAtMillis(), settings);
+                examine(head.message(), head.expiresAtMillis(), settings);
             }
         }
     }
@@ -54,7 +53,7 @@ final class KeptDeadLetters {
             if (wanted == examined && !loaded.messages().isEmpty()) {
                 LogListener.Stored found = loaded.messages().get(0);
                 if (!found.isState() && found.death() == null) {
-                    arePresent = isKept(found.message(), found.expiresAtMillis(), settings);
+                    examine(found.message(), found.expiresAtMillis(), settings);
                 } else if (triesLeft > 0) {
                     read(log, settings, found.position() + 1, triesLeft - 1);
                 }
@@ -62,16 +61,26 @@ final class KeptDeadLetters {
         });
     }
 
-    private boolean isKept(Message message, long expiresAtMillis, QueueSettings settings) {
+    private void examine(Message message, long expiresAtMillis, QueueSettings settings) {
+        exchange = message.exchange();
         boolean isElastic = settings.elastic() != null;
         boolean leavesByItself = expiresAtMillis != QueueEntry.NEVER && settings.deadLetterExchange() != null;
-        return DeadLetter.deaths(message).stream()
+        isKeptDeadLetter = DeadLetter.deaths(message).stream()
                 .limit(1)
                 .anyMatch(death -> !death.queue().equals(queue) && (isElastic ? death.isFailure() : !leavesByItself));
     }
 
-    /** Any thread may call it. */
-    boolean arePresent() {
-        return arePresent;
+    /** The exchange to which it was published; null if the last review examined no message. Any thread may call it. */
+    @Nullable String exchange() {
+        return exchange;
+    }
+
+    /**
+     * Whether it has died in another queue, so that this one serves as a dead-letter queue. One that has failed here was
+     * redriven, and one that will expire into a dead-letter exchange only waits for a retry. In an elastic queue, a message that
+     * has only expired elsewhere was delayed, and awaits a consumer. Any thread may call it.
+     */
+    boolean isKeptDeadLetter() {
+        return isKeptDeadLetter;
     }
 }
