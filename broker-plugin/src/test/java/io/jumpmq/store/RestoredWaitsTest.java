@@ -22,7 +22,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RestoredWaitsTest {
     private static final long NOW = 1_700_000_000_000L;
     private static final int SLICE = Capacities.DEFAULT.restoredKeys();
-    private static final int KEYS = 6 * SLICE;
+
+    /** The order of turns is random, and the confirms need several turns of the loops and the store. */
+    private static final int KEYS = 20 * SLICE;
+
     private static final int JOBS = 20;
 
     private final SimulatedDisk catalogDisk = new SimulatedDisk();
