@@ -96,8 +96,7 @@ final class ResumptionRoll {
         Runnable next =
                 () -> check(action, sinceMillis, Math.min(2 * intervalMillis, MAX_CHECK_MILLIS), nextRequestMillis);
         // The check waits behind the loop's other messages. Otherwise the timers of thousands of queues could add
-        // requests
-        // faster than the loop sends them.
+        // requests faster than the loop sends them.
         loop.schedule(() -> loop.submit(Runnable::run, next), Math.min(intervalMillis, nextRequestMillis - now));
     }
 

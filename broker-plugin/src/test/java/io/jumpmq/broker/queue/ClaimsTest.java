@@ -78,7 +78,7 @@ class ClaimsTest {
     }
 
     @Test
-    void aNewLeaderAsksANodeEverySecondUntilItResumes() throws IOException {
+    void aNewLeaderAsksANodeEverySecondAtFirstAndThenLessOftenUntilItResumes() throws IOException {
         LeaderUnderTest test = LeaderUnderTest.quorum(Map.of());
         test.leaders.takesRequests = true;
         Client late = test.connect(2);
@@ -88,8 +88,12 @@ class ClaimsTest {
         test.failOver();
 
         test.here.resume();
-        IntStream.range(0, 200).forEach(unused -> test.node.advance(500));
-        assertThat(test.leaders.requested).hasSize(100).containsOnly(late.origin.node());
+        IntStream.range(0, 8).forEach(unused -> test.node.advance(500));
+        assertThat(test.leaders.requested).as("in the first 4 s").hasSize(4);
+        IntStream.range(0, 64).forEach(unused -> test.node.advance(500));
+        test.leaders.requested.clear();
+        IntStream.range(0, 160).forEach(unused -> test.node.advance(500));
+        assertThat(test.leaders.requested).as("in 80 s later on").hasSize(10).containsOnly(late.origin.node());
         late.resume();
 
         assertThat(late.held).containsOnlyKeys("m1");
