@@ -24,7 +24,7 @@ final class ReadmeExample {
 
     static void embed(ConnectionFactory connectionFactory, Use use) throws Exception {
         // In docs/integrate/embedding.md
-        try (JumpMq broker = JumpMq.builder().port(0).host("127.0.0.1").start()) {
+        try (JumpMq broker = JumpMq.builder().port(0).start()) {
             // End.
             connectionFactory.setUri(broker.uri());
             try (Connection connection = connectionFactory.newConnection()) {
