@@ -123,7 +123,7 @@ final class ConfFile {
         String[] keyAndRest = line.text().split("=", 2);
         String key = unpadded(keyAndRest[0]);
         String written = value(keyAndRest[1]);
-        if ((key + written).contains(TextFile.UNDECODABLE)) {
+        if (TextFile.hasUndecodable(key + written)) {
             problems.error(where + ": this line " + TextFile.NOT_UTF_8);
             return;
         }

@@ -157,7 +157,7 @@ final class TermReader {
     private boolean take(Pattern pattern) {
         skipBlanks();
         boolean found = advance(pattern);
-        if (found && token.group().contains(TextFile.UNDECODABLE)) {
+        if (found && TextFile.hasUndecodable(token.group())) {
             throw error("a value " + TextFile.NOT_UTF_8);
         }
         return found;

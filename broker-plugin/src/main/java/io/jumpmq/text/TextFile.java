@@ -22,8 +22,8 @@ public final class TextFile {
     /** The size limit for files that people write by hand, and for bundles of certificates. */
     public static final int MAX_BYTES = 16 << 20;
 
-    /** Stands for bytes that cannot be decoded. Unlike U+FFFD, it is no character, so no valid text contains it. */
-    public static final String UNDECODABLE = "\uFFFF";
+    /** Stands for bytes that cannot be decoded. It is half of a surrogate pair, so no valid text has it as a code point. */
+    static final char UNDECODABLE = Character.MIN_LOW_SURROGATE;
 
     /** The error for such bytes, which follows the name of their place. */
     public static final String NOT_UTF_8 = "is not UTF-8: save the file as UTF-8";
@@ -41,7 +41,7 @@ public final class TextFile {
      * A line, without its end.
      *
      * @param number from 1
-     * @param text may contain {@link #UNDECODABLE}
+     * @param text may {@linkplain #hasUndecodable have undecodable bytes}
      */
     public record Line(int number, String text) {
         /**
@@ -50,11 +50,16 @@ public final class TextFile {
          * @throws TextException if it has undecodable bytes
          */
         public String strictText() throws TextException {
-            if (text.contains(UNDECODABLE)) {
+            if (hasUndecodable(text)) {
                 throw new TextException("line " + number + " " + NOT_UTF_8);
             }
             return text;
         }
+    }
+
+    /** Whether a part of a decoded text stands for bytes that could not be decoded. */
+    public static boolean hasUndecodable(String text) {
+        return text.indexOf(UNDECODABLE) >= 0 && text.codePoints().anyMatch(point -> point == UNDECODABLE);
     }
 
     /** Reads a file of at most {@link #MAX_BYTES}. */
@@ -118,7 +123,7 @@ public final class TextFile {
         return text;
     }
 
-    /** The whole text, which may contain {@link #UNDECODABLE}, for formats that have comments. */
+    /** The whole text, which may {@linkplain #hasUndecodable have undecodable bytes}, for formats that have comments. */
     public String lenientText() {
         return text;
     }

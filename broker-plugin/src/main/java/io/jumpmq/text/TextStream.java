@@ -20,7 +20,7 @@ import org.apache.commons.io.input.ProxyReader;
 
 /** Decodes text, and reads it line by line: standard input, and files of any size. */
 public final class TextStream {
-    /** Receives a line without its end. It may contain {@link TextFile#UNDECODABLE}. */
+    /** Receives a line without its end. It may {@linkplain TextFile#hasUndecodable have undecodable bytes}. */
     @FunctionalInterface
     public interface LineHandler {
         void line(String text) throws IOException;
@@ -40,7 +40,9 @@ public final class TextStream {
         Charset charset = in.hasBOM() ? Charset.forName(in.getBOMCharsetName()) : UTF_8;
         return new InputStreamReader(
                 in,
-                charset.newDecoder().onMalformedInput(CodingErrorAction.REPLACE).replaceWith(TextFile.UNDECODABLE));
+                charset.newDecoder()
+                        .onMalformedInput(CodingErrorAction.REPLACE)
+                        .replaceWith(String.valueOf(TextFile.UNDECODABLE)));
     }
 
     /**

@@ -134,7 +134,7 @@ public final class Keys {
          * @throws IOException if the key could not be decoded
          */
         public byte[] bytesOf(long line, String key) throws IOException {
-            if (key.contains(TextFile.UNDECODABLE)) {
+            if (TextFile.hasUndecodable(key)) {
                 throw new IOException("line " + line + " is not UTF-8: " + REMEDY);
             } else if (key.isEmpty()) {
                 add(line, "has the empty key");
