@@ -52,6 +52,18 @@ class FullClusterListsTest {
                         .report(new HeapGuard.Usage(HeapLevel.EXHAUSTED, HeapLevel.EXHAUSTED.bytes(HEAP), 0, HEAP));
             }
 
+            for (JumpMq node : nodes.subList(0, 2)) {
+                Api api = Api.of(node);
+                assertThat(api.get("queues?columns=name,node,state")
+                                .expect(200)
+                                .json()
+                                .findValuesAsText("state"))
+                        .as("a list takes memory only for the columns that it shows")
+                        .hasSize(600)
+                        .containsOnly("running");
+                api.get("queues?page=1&page_size=250").expect(413);
+                api.get("queues?page=1&page_size=100").expect(200);
+            }
             assertListed("queues", "name,messages,consumers", "leak-\\d+\t0\t0", 600);
             assertListed("exchanges", "name,type", "leak-\\d+\ttopic", 5_000);
             // Connections are listed in the same way, but each would take a thread of this test.

@@ -16,7 +16,7 @@ public final class HttpMemory {
     private static final String TOO_MUCH_AT_ONCE = "too_much_at_once";
     private static final String TOO_LARGE = "too_large_for_heap";
     private static final String ADVICE =
-            "ask for less (a list takes page=1&page_size=500), or give the broker a larger heap";
+            "ask for less (a list takes page=1&page_size=100, and columns=name,state or other fields), or give the broker a larger heap";
 
     private final long fullCapacity;
     private final LongSupplier roomBytes;
@@ -53,6 +53,10 @@ public final class HttpMemory {
         return new HttpMemory(fullCapacity, isForWork, room);
     }
 
+    private long capacity() {
+        return Math.min(fullCapacity, roomBytes.getAsLong() / 4 * 3);
+    }
+
     /** Whether a response's {@code error} says that a reservation was refused. */
     public static boolean isRefusal(String error) {
         return error.equals(TOO_MUCH_AT_ONCE) || error.equals(TOO_LARGE);
@@ -74,6 +78,11 @@ public final class HttpMemory {
             this.user = user;
         }
 
+        /** The most that the request may reserve now, if it runs alone. */
+        public long limitBytes() {
+            return user == null ? capacity() : capacity() / 4 * 3;
+        }
+
         /**
          * Reserves more bytes.
          *
@@ -81,8 +90,8 @@ public final class HttpMemory {
          *     would exceed the limit even if it ran alone
          */
         public void add(long more) {
-            long capacity = Math.min(fullCapacity, roomBytes.getAsLong() / 4 * 3);
-            long limit = user == null ? capacity : capacity / 4 * 3;
+            long capacity = capacity();
+            long limit = limitBytes();
             synchronized (HttpMemory.this) {
                 if (isForWork && bytes + more > limit) {
                     throw new HttpError(

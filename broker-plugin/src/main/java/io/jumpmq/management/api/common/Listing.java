@@ -41,7 +41,15 @@ public final class Listing {
     private static final String PART = "part";
 
     private static final long BYTES_PER_FIELD = 64;
-    private static final int FIELDS_PER_QUEUE = 64;
+
+    /** An object's own map and hash table take as much as this many fields. */
+    private static final int FIELDS_PER_OBJECT = 2;
+
+    /** What a queue's whole document takes while it is built. One from another node is text, a tree and maps at once. */
+    public static final long BYTES_PER_QUEUE = 24_000;
+
+    /** One batch of queues takes at most this fraction of the memory that its request may use. */
+    private static final int BATCHES_PER_LIMIT = 16;
 
     /** The length limits of {@code sort} and {@code columns}, which are evaluated for each item. */
     private static final int MAX_SORT_CHARACTERS = 255;
@@ -109,13 +117,18 @@ public final class Listing {
             List<String> needed = neededFields(call);
             List<Map<String, @Nullable Object>> documents = new ArrayList<>();
             for (T item : items) {
-                Map<String, @Nullable Object> built =
-                        needed.isEmpty() ? document.apply(item) : only(document.apply(item), needed);
-                call.memory().add(BYTES_PER_FIELD * fields(built));
-                documents.add(built);
+                documents.add(keep(call, document.apply(item), needed));
             }
             return documents;
         };
+    }
+
+    /** Reduces a document to the {@link #neededFields}, and reserves the memory for those. */
+    private static Map<String, @Nullable Object> keep(
+            Call call, Map<String, @Nullable Object> whole, List<String> needed) {
+        Map<String, @Nullable Object> kept = needed.isEmpty() ? whole : only(whole, needed);
+        call.memory().add(BYTES_PER_FIELD * fields(kept));
+        return kept;
     }
 
     /** The outermost fields that the response shows or is sorted by; empty if it shows all. */
@@ -135,7 +148,7 @@ public final class Listing {
         Collection<?> inner = value instanceof Map<?, ?> map
                 ? map.values()
                 : value instanceof Collection<?> items ? items : List.of();
-        long count = 1;
+        long count = value instanceof Map ? 1 + FIELDS_PER_OBJECT : 1;
         for (Object field : inner) {
             count += fields(field);
         }
@@ -143,7 +156,8 @@ public final class Listing {
     }
 
     /**
-     * As {@link #of(Call, List, Comparator, Function, Function)}, for queues, whose documents are built in one batch.
+     * As {@link #of(Call, List, Comparator, Function, Function)}, for queues, whose documents are built in batches.
+     * Only one batch at a time has all its fields.
      */
     public static <T> Answer together(
             Call call,
@@ -152,8 +166,17 @@ public final class Listing {
             Function<T, String> name,
             Function<List<T>, List<Map<String, @Nullable Object>>> documents) {
         return together(call, all, order, name, item -> List.of(name.apply(item)), items -> {
-            call.memory().add(BYTES_PER_FIELD * FIELDS_PER_QUEUE * items.size());
-            return documents.apply(items);
+            long fitting = call.memory().limitBytes() / BATCHES_PER_LIMIT / BYTES_PER_QUEUE;
+            int batch = (int) Math.min(items.size(), Math.max(1, fitting));
+            call.memory().add(BYTES_PER_QUEUE * batch);
+            List<String> needed = neededFields(call);
+            List<Map<String, @Nullable Object>> kept = new ArrayList<>();
+            for (int from = 0; from < items.size(); from += batch) {
+                documents
+                        .apply(items.subList(from, Math.min(items.size(), from + batch)))
+                        .forEach(whole -> kept.add(keep(call, whole, needed)));
+            }
+            return kept;
         });
     }
 

@@ -41,7 +41,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +64,7 @@ public final class QueueDocuments {
         this.statistics = statistics;
         this.channel = channel;
         this.consumers = gathering.list("consumers of a queue", this::consumersHere, "consumer_tag");
-        gathering.part(DOCUMENTS, call -> Answer.of(here(call, asked(call))));
+        gathering.part(DOCUMENTS, this::answerOtherNode);
     }
 
     /**
@@ -96,11 +98,25 @@ public final class QueueDocuments {
                 .toList();
     }
 
-    /** As {@link #of}, and with the problems of rings' queues, which need the reports of all nodes. */
-    List<Map<String, @Nullable Object>> withRingProblems(Call call, List<QueueRecord> queues) {
-        List<Map<String, @Nullable Object>> documents = of(call, queues);
-        UnservedProblem.addTo(documents, () -> UnservedQueues.gather(gathering, call));
-        return documents;
+    /**
+     * As {@link #of}, and with the problems of rings' queues. Those need the reports of all nodes, which the returned function
+     * gathers at most once.
+     */
+    Function<List<QueueRecord>, List<Map<String, @Nullable Object>>> withRingProblems(Call call) {
+        AtomicReference<@Nullable UnservedQueues> gathered = new AtomicReference<>();
+        Supplier<UnservedQueues> once = () -> {
+            UnservedQueues known = gathered.get();
+            if (known == null) {
+                known = UnservedQueues.gather(gathering, call);
+                gathered.set(known);
+            }
+            return known;
+        };
+        return queues -> {
+            List<Map<String, @Nullable Object>> documents = of(call, queues);
+            UnservedProblem.addTo(documents, once);
+            return documents;
+        };
     }
 
     /** Whether an operator has paused a queue. It asks the queue's node. */
@@ -123,6 +139,12 @@ public final class QueueDocuments {
 
     private static List<String> name(QueueRecord queue) {
         return List.of(queue.vhost(), queue.name());
+    }
+
+    private Answer answerOtherNode(Call call) {
+        List<QueueRecord> queues = asked(call);
+        call.memory().add(Listing.BYTES_PER_QUEUE / 2 * queues.size()); // This node builds no tree from the text.
+        return Answer.of(here(call, queues));
     }
 
     /** The queues that another node's request names, without those that this node does not run. */

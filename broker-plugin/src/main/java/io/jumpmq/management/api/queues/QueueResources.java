@@ -95,7 +95,7 @@ public final class QueueResources {
                         .toList(),
                 Comparator.comparing(QueueRecord::vhost).thenComparing(QueueRecord::name),
                 QueueRecord::name,
-                items -> documents.withRingProblems(call, items));
+                documents.withRingProblems(call));
     }
 
     private Answer one(Call call) {
@@ -104,7 +104,7 @@ public final class QueueResources {
             throw HttpError.notFound();
         }
         Map<String, @Nullable Object> map = new LinkedHashMap<>(
-                documents.withRingProblems(call, List.of(queue)).get(0));
+                documents.withRingProblems(call).apply(List.of(queue)).get(0));
         map.put("consumer_details", documents.consumers(call));
         map.put("incoming", List.of());
         map.put("deliveries", List.of());
