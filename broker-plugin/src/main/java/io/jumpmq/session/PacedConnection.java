@@ -73,7 +73,9 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     /** Whether the client has used a queue that this node cannot serve alone. */
     private boolean needsOtherNodes;
 
-    private boolean isSentAway;
+    /** Why the client is being sent to another node; null unless it is. */
+    private @Nullable String sentAway;
+
     private boolean hasYielded;
     private int uncheckedFrames;
 
@@ -130,7 +132,7 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
      */
     final boolean onQueueUnreachable() {
         sendAwayIfCut(context.broker().queues().placement().cutLink());
-        return isSentAway;
+        return sentAway != null;
     }
 
     /** Must be called with each queue that the client publishes to, consumes from or waits for. */
@@ -152,9 +154,28 @@ public abstract class PacedConnection<S extends Stage> implements Connection {
     }
 
     private void sendAwayIfCut(String cut) {
-        if (!cut.isEmpty() && !isSentAway) {
-            isSentAway = true;
-            context.loop().submit(this::shutDown, "a queue is unreachable, and " + cut + "; connect to another node");
+        if (!cut.isEmpty() && sentAway == null) {
+            sentAway = "a queue is unreachable, and " + cut + "; connect to another node";
+            context.loop().submit(this::shutDownIfOpen, sentAway);
+        }
+    }
+
+    private void shutDownIfOpen(String reason) {
+        if (state instanceof Admitted) {
+            shutDown(reason);
+        }
+    }
+
+    /**
+     * Refuses a publish of a client that is being sent away. The client will repeat it on another node, so this node must not
+     * deliver it when the partition ends.
+     *
+     * @throws AmqpException after it has closed the connection
+     */
+    final void requireNotSentAway() {
+        if (sentAway != null) {
+            shutDownIfOpen(sentAway);
+            throw new AmqpException(ReplyCode.CONNECTION_FORCED, sentAway);
         }
     }
 

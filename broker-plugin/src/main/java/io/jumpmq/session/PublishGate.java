@@ -293,6 +293,9 @@ public final class PublishGate {
         for (QueuePort queue : queues) {
             connection.uses(queue);
         }
+        if (ended == null) {
+            connection.requireNotSentAway();
+        }
         return queues;
     }
 

@@ -1,6 +1,7 @@
 package io.jumpmq.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -11,6 +12,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.cluster.link.FaultProxy;
 import io.jumpmq.management.Api;
 import jakarta.jms.JMSException;
+import jakarta.jms.MessageProducer;
 import jakarta.jms.Session;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -223,6 +225,14 @@ class CutLinkClientsTest {
         Channel late = channel(nodes.get(2));
         late.basicPublish("", "x-elastic", null, new byte[0]);
         expectClose(late, ISOLATED);
+        try (jakarta.jms.Connection jms = new JmsConnectionFactory(
+                        "amqp://127.0.0.1:" + nodes.get(2).port())
+                .createConnection("guest", "guest")) {
+            Session session = jms.createSession();
+            MessageProducer anonymous = session.createProducer(null);
+            assertThatThrownBy(() -> anonymous.send(session.createQueue("/queues/x-elastic"), session.createTextMessage("late")))
+                    .hasMessageContaining(ISOLATED);
+        }
         local.basicPublish("", "own", null, new byte[0]);
         local.waitForConfirmsOrDie();
         assertThat(channel(nodes.get(2)).basicGet("own", true)).isNotNull();

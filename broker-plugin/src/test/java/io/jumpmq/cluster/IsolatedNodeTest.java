@@ -91,6 +91,27 @@ class IsolatedNodeTest extends ReplicationScenario {
         publish(leader, 1);
     }
 
+    @Test
+    void theAttemptsOfAPublisherThatIsSentAwayDoNotArriveAfterThePartition() throws IOException {
+        start(3);
+        cluster.declare(leader, "own", Map.of());
+        QueueClient early = send(leader);
+        awaitConfirms(early);
+        faults.isolate(leader);
+        cluster.await("the close", NOTICE_MILLIS, () -> !early.isOpen());
+        for (int attempt = 0; attempt < 5; attempt++) {
+            QueueClient refused = send(leader);
+            cluster.await("the close", 100, () -> !refused.isOpen());
+        }
+        QueueClient moved = send(follower);
+        awaitConfirms(moved);
+
+        faults.healNetwork();
+        QueueClient consumer = cluster.connect(follower, queue).consume(100);
+        cluster.run(20_000);
+        assertThat(consumer.received()).containsExactly(early.confirmed.get(0), moved.confirmed.get(0));
+    }
+
     /** The first node leads the catalog, and the second one leads the queue. */
     @ParameterizedTest
     @CsvSource({"0, false", "0, true", "1, false", "1, true"})
