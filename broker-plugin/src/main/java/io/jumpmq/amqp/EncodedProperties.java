@@ -71,11 +71,16 @@ public final class EncodedProperties {
         return Arrays.copyOfRange(properties, at + 1, after(properties, at, PropertiesCodec.MESSAGE_ID));
     }
 
+    /** Whether {@link #headers} remembers its last result, so that it costs less than a search by each of many queues. */
+    public static boolean isLarge(byte[] properties) {
+        return properties.length >= LARGE_BYTES;
+    }
+
     /** The headers; an empty table if there are none. */
     public static FieldTable headers(byte[] properties) {
         if (!has(properties, PropertiesCodec.HEADERS)) {
             return FieldTable.EMPTY;
-        } else if (properties.length < LARGE_BYTES) {
+        } else if (!isLarge(properties)) {
             return decodeHeaders(properties);
         }
         Decoded last = LAST_DECODED.get().get();

@@ -76,6 +76,11 @@ public final class BasicFormat implements MessageFormat {
 
         @Override
         public @Nullable Object header(String name) {
+            return EncodedProperties.isLarge(encoded()) ? headers().get(name) : brokerHeader(name);
+        }
+
+        @Override
+        public @Nullable Object brokerHeader(String name) {
             return EncodedProperties.header(encoded(), name);
         }
 
