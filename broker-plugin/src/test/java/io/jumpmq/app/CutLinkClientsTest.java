@@ -230,7 +230,8 @@ class CutLinkClientsTest {
                 .createConnection("guest", "guest")) {
             Session session = jms.createSession();
             MessageProducer anonymous = session.createProducer(null);
-            assertThatThrownBy(() -> anonymous.send(session.createQueue("/queues/x-elastic"), session.createTextMessage("late")))
+            assertThatThrownBy(() ->
+                            anonymous.send(session.createQueue("/queues/x-elastic"), session.createTextMessage("late")))
                     .hasMessageContaining(ISOLATED);
         }
         local.basicPublish("", "own", null, new byte[0]);

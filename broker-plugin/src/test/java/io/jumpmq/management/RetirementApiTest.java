@@ -65,7 +65,8 @@ class RetirementApiTest {
         await().until(() -> api.get(PATH).json().isEmpty());
 
         GetResponse moved = channel.basicGet("new", true);
-        assertThat(moved.getProps()).isEqualTo(PROPERTIES);
+        assertThat(moved.getProps().getHeaders()).containsOnlyKeys("x-copy-mark"); // The delivery has added it.
+        assertThat(moved.getProps().builder().headers(null).build()).isEqualTo(PROPERTIES);
         assertThat(moved.getBody()).containsExactly(7);
         assertThat(moved.getEnvelope())
                 .extracting("exchange", "routingKey", "redeliver")
