@@ -116,7 +116,7 @@ public final class DiskRaftStore implements RaftStore {
     }
 
     /**
-     * Opens the store.
+     * Opens the store, which takes the snapshot and the entries out of {@code found}.
      *
      * @param owner the node that the log belongs to
      * @param reserve the bytes kept free after the last record, so that a vote can be written on a full disk
@@ -148,6 +148,7 @@ public final class DiskRaftStore implements RaftStore {
                 .map(serializer.snapshotChunkSerializer()::deserialize)
                 .toList();
         DiskRaftStore store = new DiskRaftStore(disk, guard, failure, serializer, reserve, found, chunks);
+        found.release();
         return new Opened(store, Optional.ofNullable(store.restored(found, chunks)));
     }
 

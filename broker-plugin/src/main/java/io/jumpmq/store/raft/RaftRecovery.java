@@ -97,6 +97,13 @@ public final class RaftRecovery {
             return terms.getOrDefault(index, 0L);
         }
 
+        /** Frees the snapshot and the entries. A running node keeps this object, and has them deserialized. */
+        void release() {
+            snapshot.clear();
+            entries.clear();
+            terms.clear();
+        }
+
         /** The index of the last entry, or else of the snapshot. */
         public long lastIndex() {
             return entries.isEmpty() ? snapshotIndex : entries.lastKey();

@@ -69,6 +69,23 @@ class DiskRaftStoreTest {
         return store;
     }
 
+    @Test
+    void anOpenedStoreLeavesNoSecondCopyOfTheLogInMemory() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk();
+        DiskRaftStore store = begun(disk);
+        append(store, 1, 5, 100);
+        snapshot(store, 3, 100);
+        store.close();
+        RaftRecovery.Found found = RaftRecovery.read(disk, DamageHandler.REFUSED);
+
+        DiskRaftStore.Opened opened =
+                DiskRaftStore.open(disk, () -> {}, new StoreFailure(failures::add), NODE, CODEC, RESERVE, found);
+
+        assertThat(opened.restored().orElseThrow().getLogEntries()).hasSize(2);
+        assertThat(found.entries()).isEmpty();
+        assertThat(found.snapshot()).isEmpty();
+    }
+
     private static void vote(DiskRaftStore store, int term) throws IOException {
         store.persistAndFlushTerm(new DefaultRaftTermPersistentStateOrBuilder()
                 .setTerm(term)
