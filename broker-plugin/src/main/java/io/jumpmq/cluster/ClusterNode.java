@@ -251,6 +251,7 @@ public final class ClusterNode {
                 store,
                 wiring.recorder::hasRoom,
                 commitsPerSnapshot,
+                Runtime.getRuntime().maxMemory(),
                 this::send,
                 this::leaderChanged,
                 wiring.random);

@@ -124,6 +124,11 @@ class EngineGuard {
         }
     }
 
+    /** See {@link EngineLogHead#limit}. */
+    void limitKeptEntries(long bytes) {
+        logHead.limit(bytes);
+    }
+
     private static long coveredBy(AppendEntriesRequest request) {
         return request.getPreviousLogIndex() + request.getLogEntries().size();
     }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@link Engine}, which runs MicroRaft in a node, by passing it single Raft messages. */
@@ -38,6 +39,7 @@ class EngineTest {
     private int contradictions;
     private boolean hasRoom = true;
     private long applied;
+    private long heapBytes = 1 << 30;
 
     private static final class FailingStore extends NopRaftStore {
         boolean fails;
@@ -122,6 +124,7 @@ class EngineTest {
                         store,
                         bytes -> hasRoom,
                         100,
+                        heapBytes,
                         (to, message) -> sent.add(message),
                         () -> {},
                         new Random(1)),
@@ -197,6 +200,36 @@ class EngineTest {
         assertThat(snapshots).isEmpty();
         engine.limitLog(614_401);
         assertThat(snapshots).containsExactly(1L);
+    }
+
+    @Test
+    void aSmallHeapCausesAnEarlierSnapshot() {
+        heapBytes = 64 * 1_000;
+        Engine engine = follower();
+        engine.receive(append(1, 0, List.of(ENTRY), 1));
+        engine.limitLog(1_000);
+        assertThat(snapshots).isEmpty();
+        engine.limitLog(1_001);
+        assertThat(snapshots).containsExactly(1L);
+    }
+
+    @Test
+    void aSnapshotFreesAllButTheNewestOfTheLargeEntriesThatItCovers() {
+        Engine engine = follower();
+        List<LogEntry> large = LongStream.rangeClosed(1, 6)
+                .mapToObj(index -> new DefaultLogEntryOrBuilder()
+                        .setIndex(index)
+                        .setTerm(1)
+                        .setOperation(new byte[400_000])
+                        .build())
+                .toList();
+        engine.receive(append(1, 0, large, 5));
+
+        engine.limitLog(2_000_000);
+
+        assertThat(snapshots).containsExactly(5L);
+        assertThat(LongStream.rangeClosed(1, 6).filter(engine.log()::containsLogEntry))
+                .containsExactly(4L, 5L, 6L);
     }
 
     @Test

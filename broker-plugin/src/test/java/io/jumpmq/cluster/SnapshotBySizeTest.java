@@ -41,6 +41,23 @@ class SnapshotBySizeTest {
         assertThat(ClusterOfBrokers.content(fourth)).isEqualTo(ClusterOfBrokers.content(second));
     }
 
+    @Test
+    void aNodeCatchesUpAfterTheLeaderHasDroppedTheLargeEntriesThatItMissed() throws IOException {
+        ClusteredNode first = cluster.addThree();
+        ClusteredNode second = cluster.nodes().get(1);
+        second.crash();
+        for (int i = 0; i < 3; i++) {
+            appendLargeEntry(first);
+        }
+        await(first.broker().broker().commands().administer(List.of(new Command.SetGlobalParameter("last", "1"))));
+
+        cluster.start(second);
+        cluster.await("the second node's start", 45_000, second::hasBegun);
+        cluster.run(2_000);
+
+        assertThat(ClusterOfBrokers.content(second)).isEqualTo(ClusterOfBrokers.content(first));
+    }
+
     private void appendLargeEntry(ClusteredNode node) {
         await(node.broker()
                 .broker()
