@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A count of a node's objects. Any thread may take it, so it may miss changes that happen meanwhile. */
 public final class Census {
-    /** What a queue of a cluster takes on every node. */
-    private static final long RECORD_BYTES = 2_000;
+    /** What a queue of a cluster takes on every node, with its part of the catalog's snapshot. */
+    static final long RECORD_BYTES = 3_000;
 
-    /** What it takes in addition on its leader's node. */
-    private static final long LEADER_BYTES = 13_000;
+    /** What it takes in addition on its leader's node after a change of leader, when each node has resumed there. */
+    static final long LEADER_BYTES = 15_000;
 
     /**
      * The objects of one kind in one virtual host.

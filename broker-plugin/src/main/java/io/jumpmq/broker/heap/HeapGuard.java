@@ -300,7 +300,7 @@ public final class HeapGuard implements CommandGate {
                         ReplyCode.PRECONDITION_FAILED, wanted.get(0).kind(), exhausted == null ? full : exhausted);
             }
         } else if (areAtomic && wanted.size() > Creations.URGENT_PER_CONNECTION) {
-            requireRoomForImport(wanted, here);
+            requireRoomForImport(wanted.size(), ImportSize.bytesOf(commands, catalog), here);
         }
         wanted.forEach(creation -> creations.note(creation, user));
     }
@@ -313,11 +313,7 @@ public final class HeapGuard implements CommandGate {
     }
 
     /** An import cannot be measured before it is applied, so this is the one decision that rests on typical sizes. */
-    private void requireRoomForImport(List<Creation> wanted, Usage here) {
-        long addedBytes = wanted.stream()
-                .map(Creation::kind)
-                .mapToLong(kind -> kind == ObjectKind.QUEUE ? Census.queueBytes(catalog) : kind.typicalBytes())
-                .sum();
+    private void requireRoomForImport(int objects, long addedBytes, Usage here) {
         long neededBytes = here.neededBytes() + addedBytes;
         if (neededBytes > HeapLevel.FULL.bytes(here.heapBytes)) {
             throw new HeapFullException(
@@ -326,7 +322,7 @@ public final class HeapGuard implements CommandGate {
                             Locale.ROOT,
                             "not enough memory: the %,d new objects need about %,d MiB of the heap, and %,d MiB are left for"
                                     + " objects. Nothing was changed. Delete unused objects, or restart the node with %s",
-                            wanted.size(),
+                            objects,
                             addedBytes >> 20,
                             Math.max(0, HeapLevel.FULL.bytes(here.heapBytes) - here.neededBytes()) >> 20,
                             heapOptionFor(neededBytes)));

@@ -20,7 +20,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses a new queue's leader and followers. The leader is the declaring node, or the node that leads the fewest
@@ -44,7 +43,7 @@ final class QueueLocator {
         boolean avoidsNode = isQuorum
                 && !catalog.cluster().availability().isEligible(queue.home().node());
         EffectivePolicy policy = EffectivePolicy.of(policies, queue);
-        boolean isBalanced = avoidsNode || isBalanced(queue, policy, command.isSpread());
+        boolean isBalanced = avoidsNode || LocatorArgument.isBalanced(queue, policy, command.isSpread());
         Change.QueueDeclared placed =
                 queue.owner() == null && isBalanced ? queue.at(leastOccupied(queue.home())) : queue;
         if (!isQuorum || !catalog.cluster().replicates()) {
@@ -100,17 +99,6 @@ final class QueueLocator {
                 false,
                 List.of(),
                 null);
-    }
-
-    private static boolean isBalanced(Change.QueueDeclared queue, EffectivePolicy policy, boolean unlessSaid) {
-        String leader = wanted(queue, policy, LocatorArgument.LEADER);
-        String locator = leader == null ? wanted(queue, policy, LocatorArgument.MASTER) : leader;
-        return locator == null ? unlessSaid : LocatorArgument.BALANCED.contains(locator);
-    }
-
-    private static @Nullable String wanted(Change.QueueDeclared queue, EffectivePolicy policy, String key) {
-        String argument = queue.arguments().text("x-" + key);
-        return argument == null ? policy.text(key) : argument;
     }
 
     /**
