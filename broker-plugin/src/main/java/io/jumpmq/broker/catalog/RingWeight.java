@@ -33,12 +33,12 @@ public record RingWeight(
         weight = recordedAuthor == null ? operatorWeight : weight;
     }
 
-    /** The record of a destination whose weight nobody has set. */
+    /** The record of a destination whose weight no operator, file or retirement has set. */
     static RingWeight unset(DestinationKind kind, String destination) {
         return new RingWeight(kind, destination, 0, null, 0, "", 0, "", false);
     }
 
-    /** Whether somebody counts as the weight's author. An operator's weight that is not pinned needs no recorded author. */
+    /** Whether the weight has an author. An operator's weight that is not pinned needs no recorded author. */
     boolean hasAuthor() {
         return hasRecordedAuthor() || (hasOperatorWeight() && !pinned);
     }

@@ -27,7 +27,7 @@ public final class RingWeights {
         return List.copyOf(ring(exchange).values());
     }
 
-    /** A destination's record. It has no author and no operator's weight if nobody has set one. */
+    /** A destination's record. It has no author and no operator's weight if only binds have set its weight. */
     public RingWeight of(String exchange, DestinationKind kind, String destination) {
         return ring(exchange).getOrDefault(new Name(kind, destination), RingWeight.unset(kind, destination));
     }
