@@ -46,7 +46,7 @@ class WebUiIT {
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
     private static final Path MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
             .toAbsolutePath();
-    private static final Path PROGRAM = Path.of("src", "test", "resources", "clients", "web-ui.js");
+    private static final Path PROGRAMS = Path.of("src", "test", "resources", "clients");
     private static final Path SCRIPTS = Path.of("src/main/resources/io/jumpmq/management/ui");
     private static final Path SCREENSHOTS = Path.of("target", "screenshots").toAbsolutePath();
 
@@ -69,10 +69,10 @@ class WebUiIT {
         List<String> command = new ArrayList<>(List.of("node"));
         command.addAll(List.of(arguments));
         try {
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(output().toFile())
-                    .start();
+            ProcessBuilder builder =
+                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output().toFile());
+            builder.environment().put("NODE_PATH", MODULES.toString());
+            Process process = builder.start();
             boolean ended = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
             process.destroyForcibly();
             return ended ? process.exitValue() : -1;
@@ -92,11 +92,12 @@ class WebUiIT {
     }
 
     private void play(String scenario, JumpMq broker) throws Exception {
-        // Copy the program next to node_modules, so that Node.js finds its libraries.
-        Path program = MODULES.resolveSibling("web-ui.js");
-        Files.writeString(program, Files.readString(PROGRAM));
+        play("web-ui.js", scenario, broker);
+    }
+
+    private void play(String program, String scenario, JumpMq broker) throws Exception {
         String pages = "http://127.0.0.1:" + broker.managementPort() + "/";
-        int exit = node(program.toString(), scenario, pages, SCREENSHOTS.toString());
+        int exit = node(PROGRAMS.resolve(program).toString(), scenario, pages, SCREENSHOTS.toString());
         String text = Files.readString(output());
         assertThat(exit).as(text).isZero();
         assertThat(text).contains(scenario + " works");

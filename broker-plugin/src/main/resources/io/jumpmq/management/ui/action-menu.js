@@ -1,7 +1,9 @@
 // A card with a menu of actions, which shows the form of one at a time.
 
 import { h } from "./dom.js";
-import { attempt, card, field } from "./parts.js";
+import { field } from "./forms.js";
+import { attempt } from "./notices.js";
+import { card } from "./parts.js";
 
 export class ActionMenu {
     #entries = new Map();

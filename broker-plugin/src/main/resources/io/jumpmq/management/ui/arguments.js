@@ -1,7 +1,7 @@
 // Arguments and headers: names with typed values, a row each.
 
 import { h, newId } from "./dom.js";
-import { choice, textInput } from "./parts.js";
+import { choice, textInput } from "./forms.js";
 
 const READERS = {
     text: value => value,

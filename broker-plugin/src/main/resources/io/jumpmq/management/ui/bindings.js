@@ -1,9 +1,12 @@
 // Bindings, as the pages of queues and of exchanges show them.
 
+import { confirmByName } from "./dialogs.js";
 import { h } from "./dom.js";
+import { choice, field, form, textInput } from "./forms.js";
 import { ignoredNotes } from "./ignored.js";
-import { attempt, choice, confirmByName, field, form, notice, pairs, table, textInput } from "./parts.js";
 import { argumentsEditor } from "./arguments.js";
+import { attempt, notice } from "./notices.js";
+import { pairs, table } from "./parts.js";
 import { exchangeHref, href } from "./routes.js";
 
 const short = type => (type === "exchange" ? "e" : "q");

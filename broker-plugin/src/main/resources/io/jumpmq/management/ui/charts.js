@@ -2,7 +2,7 @@
 
 import { h, patch, svg } from "./dom.js";
 import { byteRate, bytes, time } from "./format.js";
-import { choice, field } from "./parts.js";
+import { choice, field } from "./forms.js";
 
 const HEIGHT = 190;
 const LEFT = 72;

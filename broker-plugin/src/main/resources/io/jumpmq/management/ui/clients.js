@@ -1,11 +1,13 @@
 // Connections, channels and consumers: who is there.
 
 import { figures } from "./columns.js";
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { byteRate, bytes, count, dateTime, duration, rate } from "./format.js";
 import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, badge, badges, card, confirmByName, facts, notice, pairs, table, unbroken } from "./parts.js";
+import { attempt, notice } from "./notices.js";
+import { badge, badges, card, facts, pairs, table, unbroken } from "./parts.js";
 import { href } from "./routes.js";
 import { CHANNEL_RATES, chartsCard, DATA_RATES } from "./traffic.js";
 

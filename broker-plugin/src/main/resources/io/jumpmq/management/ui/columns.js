@@ -1,7 +1,7 @@
 // Which columns a list has: everybody's own choice, kept in the browser.
 
 import { h, patch } from "./dom.js";
-import { checkbox } from "./parts.js";
+import { checkbox } from "./forms.js";
 
 /** A column of numbers, with their sum below it. */
 export function figures(title, value, format, more = {}) {

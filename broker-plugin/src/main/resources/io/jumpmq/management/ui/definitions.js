@@ -1,7 +1,10 @@
 // Everything that is declared, as a file.
 
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { card, choice, confirmByName, field, form, notice, table } from "./parts.js";
+import { choice, field, form } from "./forms.js";
+import { notice } from "./notices.js";
+import { card, table } from "./parts.js";
 
 const EVERYTHING = "";
 

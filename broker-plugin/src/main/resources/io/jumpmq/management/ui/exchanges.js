@@ -3,11 +3,14 @@
 import { argumentsEditor } from "./arguments.js";
 import { bindTo, bindingsTable } from "./bindings.js";
 import { figures } from "./columns.js";
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, rate } from "./format.js";
+import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
 import { conflictNotes, ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, notice, pairs, textInput } from "./parts.js";
+import { attempt, notice } from "./notices.js";
+import { badges, card, facts, pairs } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { exchangeHref, href } from "./routes.js";
 import { chartsCard, messageRates } from "./traffic.js";

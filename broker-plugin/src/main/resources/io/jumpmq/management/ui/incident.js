@@ -2,12 +2,14 @@
 // A banner's button carries out the first step of that advice. If the broker cannot take that step, the banner has none.
 
 import { ApiError } from "./api.js";
+import { actionButton as button } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
 import { help, helpFor } from "./help.js";
 import { shownKey } from "./messages.js";
+import { notice } from "./notices.js";
 import { stateBadge } from "./outage.js";
-import { actionButton as button, badge, banner, buttonRow, notice, unbroken } from "./parts.js";
+import { badge, banner, buttonRow, unbroken } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
 import { href } from "./routes.js";
 import { lacksConsumers, problemBadge, problemName, queueProblem } from "./states.js";

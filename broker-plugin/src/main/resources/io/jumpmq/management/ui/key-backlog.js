@@ -1,9 +1,10 @@
 // The forms that list and purge all messages of one key, and the purge of a tenant.
 
+import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
+import { form } from "./forms.js";
 import { keyFields, shownMessage } from "./messages.js";
-import { confirm, form } from "./parts.js";
 
 const MOST_SHOWN = 20;
 

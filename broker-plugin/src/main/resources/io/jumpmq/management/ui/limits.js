@@ -2,7 +2,9 @@
 
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
-import { attempt, card, choice, field, folded, form, notice, table, textInput } from "./parts.js";
+import { choice, field, folded, form, textInput } from "./forms.js";
+import { attempt, notice } from "./notices.js";
+import { card, table } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
 /** Adds the card with the limits of either virtual hosts or users, and returns the function that updates them. */

@@ -3,7 +3,8 @@
 import { ColumnChoice } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
-import { checkbox, choice, field, pager, table, textInput } from "./parts.js";
+import { checkbox, choice, field, textInput } from "./forms.js";
+import { pager, table } from "./parts.js";
 
 const PAGE_SIZES = ["50", "100", "500"];
 

@@ -4,7 +4,7 @@ import { showAlarms } from "./alarms.js";
 import { ApiError, call, forget, remember, remembered } from "./api.js";
 import { h, inert, patch } from "./dom.js";
 import { keepTablesFitted } from "./fit.js";
-import { notice } from "./parts.js";
+import { notice } from "./notices.js";
 import { current, href, replaceQuery } from "./routes.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./clients.js";
 import { definitionsPage } from "./definitions.js";

@@ -1,8 +1,10 @@
 // Sets the weight of an elastic queue's member, after a preview of the keys that the change moves.
 
+import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { counted, percent } from "./format.js";
-import { confirm, field, form, notice, textInput } from "./parts.js";
+import { field, form, textInput } from "./forms.js";
+import { notice } from "./notices.js";
 
 function effect({ moved, messages_moved, moved_message_share, moved_hot_keys = [], unknown_members }) {
     return [

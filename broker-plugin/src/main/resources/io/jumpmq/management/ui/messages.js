@@ -1,8 +1,11 @@
 // The forms that peek at a queue's messages and redrive dead letters.
 
+import { confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
-import { checkbox, confirm, dangerButton, facts, field, form, notice, pairs, table, textInput, unbroken } from "./parts.js";
+import { checkbox, field, form, textInput } from "./forms.js";
+import { notice } from "./notices.js";
+import { facts, pairs, table, unbroken } from "./parts.js";
 
 /** A message that was fetched or peeked at. */
 export function shownMessage(message, index = 0) {

@@ -3,7 +3,8 @@
 import { drawLines, levels } from "./charts.js";
 import { h, patch, svg } from "./dom.js";
 import { bytes, count, counted, duration } from "./format.js";
-import { badge, card, checkbox, facts, field, table, textInput } from "./parts.js";
+import { checkbox, field, textInput } from "./forms.js";
+import { badge, card, facts, table } from "./parts.js";
 import { href } from "./routes.js";
 import { problemBadge } from "./states.js";
 

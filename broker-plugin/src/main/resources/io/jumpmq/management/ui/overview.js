@@ -3,9 +3,11 @@
 import { h, patch } from "./dom.js";
 import { DropTable } from "./drops.js";
 import { count, rate } from "./format.js";
+import { field, folded, form, textInput } from "./forms.js";
 import { nodesTable } from "./nodes.js";
+import { notice } from "./notices.js";
 import { incomplete, ringsBanner, routersBanner } from "./outage.js";
-import { card, field, folded, form, notice, table, textInput } from "./parts.js";
+import { card, table } from "./parts.js";
 import { showProblems } from "./problems.js";
 import { href } from "./routes.js";
 import { CHANNEL_RATES, chartsCard, QUEUED_MESSAGES } from "./traffic.js";

@@ -1,8 +1,11 @@
 // An operator's pause of a whole queue, and the duration of any pause.
 
+import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { duration } from "./format.js";
-import { actionButton, banner, buttonRow, choice, confirm, field, form, notice } from "./parts.js";
+import { choice, field, form } from "./forms.js";
+import { notice } from "./notices.js";
+import { banner, buttonRow } from "./parts.js";
 
 const EFFECT = "Consumers get no more messages. Publishing continues.";
 const MINUTES = [5, 15, 60, 240, 1440];

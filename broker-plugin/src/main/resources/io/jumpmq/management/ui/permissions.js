@@ -1,7 +1,10 @@
 // Permissions and topic permissions, as the pages of a user and of a virtual host show and change them.
 
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { attempt, card, confirmByName, field, folded, form, notice, table, textInput } from "./parts.js";
+import { field, folded, form, textInput } from "./forms.js";
+import { attempt, notice } from "./notices.js";
+import { card, table } from "./parts.js";
 import { href } from "./routes.js";
 
 const capitalized = text => text[0].toUpperCase() + text.slice(1);

@@ -1,11 +1,14 @@
 // Policies, those of operators too.
 
 import { argumentsEditor } from "./arguments.js";
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
+import { choice, field, folded, form, textInput } from "./forms.js";
 import { conflictNotes, ignoredNotes, protectionNote, sentence } from "./ignored.js";
 import { operatorPolicyKeys, policyKeys } from "./keys.js";
-import { attempt, card, choice, confirmByName, field, folded, form, notice, pairs, table, textInput } from "./parts.js";
+import { attempt, notice } from "./notices.js";
+import { card, pairs, table } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
 const QUEUES = ["queues", "classic_queues", "quorum_queues", "streams"];

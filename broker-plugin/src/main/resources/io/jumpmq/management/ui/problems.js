@@ -1,9 +1,12 @@
 // The Overview's list of problems, each with its next step.
 
+import { actionButton, confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, dateTime, duration } from "./format.js";
+import { field, textInput } from "./forms.js";
 import { helpFor } from "./help.js";
-import { actionButton, badge, card, confirm, field, notice, shortTable, textInput, unbroken } from "./parts.js";
+import { notice } from "./notices.js";
+import { badge, card, shortTable, unbroken } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
 import { moveLateMessages } from "./ring-retirements.js";
 import { exchangeHref, href } from "./routes.js";

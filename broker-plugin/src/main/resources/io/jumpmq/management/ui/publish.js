@@ -2,7 +2,8 @@
 
 import { h } from "./dom.js";
 import { argumentsEditor } from "./arguments.js";
-import { choice, field, form, notice, textInput } from "./parts.js";
+import { choice, field, form, textInput } from "./forms.js";
+import { notice } from "./notices.js";
 
 const PROPERTIES = {
     content_type: "text",

@@ -1,9 +1,12 @@
 // The form that changes a queue's arguments in place, and the banner while a new key or tenant takes effect.
 
 import { argumentsEditor } from "./arguments.js";
+import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
+import { form } from "./forms.js";
 import { changeableArguments } from "./keys.js";
-import { confirm, form, notice, table, warning } from "./parts.js";
+import { notice } from "./notices.js";
+import { table, warning } from "./parts.js";
 
 const shown = value => (value === null ? "none" : h("code", null, JSON.stringify(value)));
 

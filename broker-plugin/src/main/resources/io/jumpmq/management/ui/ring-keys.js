@@ -2,8 +2,10 @@
 
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
+import { field, textInput } from "./forms.js";
+import { attempt } from "./notices.js";
 import { stateBadge } from "./outage.js";
-import { attempt, facts, field, textInput } from "./parts.js";
+import { facts } from "./parts.js";
 
 const CHOICE = {
     jump: "the jump consistent hash of Lamping and Veach",

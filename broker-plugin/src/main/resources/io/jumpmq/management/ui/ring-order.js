@@ -1,9 +1,11 @@
 // The waits of an ordered ring: current ones, and the estimate for a change.
 
+import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, counted, dateTime, duration, someOf } from "./format.js";
 import { help } from "./help.js";
-import { attempt, badge, banner, card, confirm, notice, table, warning } from "./parts.js";
+import { attempt, notice } from "./notices.js";
+import { badge, banner, card, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
 function timeout(millis) {

@@ -1,8 +1,9 @@
 // The paused keys that a ring change would take from their queues, or has taken, and the delayed keys that would lose their order.
 
+import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { counted, duration, someOf } from "./format.js";
-import { confirm, warning } from "./parts.js";
+import { warning } from "./parts.js";
 
 const named = key => `${key.key ?? `0x${key.hex}`} of ${key.queue}`;
 

@@ -1,9 +1,11 @@
 // The weights of a ring that an operator has pinned, and the broker's warnings about the ring.
 
+import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
 import { help } from "./help.js";
-import { actionButton, banner, card, confirm, notice, table, warning } from "./parts.js";
+import { notice } from "./notices.js";
+import { banner, card, table, warning } from "./parts.js";
 import { keyOf } from "./ring-figure.js";
 
 const MAX_WARNINGS = 5;

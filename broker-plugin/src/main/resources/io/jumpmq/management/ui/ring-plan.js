@@ -3,8 +3,10 @@
 import { h, newId, patch } from "./dom.js";
 import { flowFigure } from "./flow-figure.js";
 import { count, counted, percent, someOf } from "./format.js";
+import { checkbox } from "./forms.js";
+import { notice } from "./notices.js";
 import { downWarning } from "./outage.js";
-import { badge, checkbox, notice, table } from "./parts.js";
+import { badge, table } from "./parts.js";
 import { forecast, withMessages } from "./ring-forecast.js";
 import { scaledWeights, scaling } from "./ring-minimal.js";
 import { acceptsPauses, movesPausedKeys } from "./ring-pauses.js";

@@ -1,9 +1,11 @@
 // Retires a ring's queues with their backlogs, and shows the progress.
 
+import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, percent } from "./format.js";
 import { help } from "./help.js";
-import { attempt, badge, card, confirm, notice, table } from "./parts.js";
+import { attempt, notice } from "./notices.js";
+import { badge, card, table } from "./parts.js";
 import { delayWarning } from "./ring-pauses.js";
 import { troubleOf } from "./ring-problems.js";
 import { href } from "./routes.js";

@@ -3,8 +3,9 @@
 import { h, newId, patch } from "./dom.js";
 import { comparison, swatch } from "./charts.js";
 import { count, counted, percent } from "./format.js";
+import { choice, field, textInput } from "./forms.js";
 import { isDown, stateBadge } from "./outage.js";
-import { badge, choice, field, textInput } from "./parts.js";
+import { badge } from "./parts.js";
 import { troubleBadge } from "./ring-problems.js";
 import { exchangeHref, href } from "./routes.js";
 import { keyOf } from "./ring-figure.js";

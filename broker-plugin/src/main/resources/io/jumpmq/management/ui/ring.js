@@ -1,11 +1,13 @@
 // The ring of a consistent-hash exchange: who owns which share, what was observed, what a change would move.
 
+import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, counted, dateTime, decimal, percent, probability } from "./format.js";
 import { help } from "./help.js";
 import { ignoredNotes } from "./ignored.js";
+import { attempt, notice } from "./notices.js";
 import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
-import { attempt, badge, card, confirm, facts, notice, table, unbroken } from "./parts.js";
+import { badge, card, facts, table, unbroken } from "./parts.js";
 import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones, troubleLegend } from "./ring-figure.js";
 import { forecast, withMessages } from "./ring-forecast.js";

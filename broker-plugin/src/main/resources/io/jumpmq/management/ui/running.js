@@ -4,9 +4,11 @@ import { ApiError } from "./api.js";
 import { shownClient } from "./clients.js";
 import { h, patch } from "./dom.js";
 import { count, duration } from "./format.js";
+import { field, textInput } from "./forms.js";
 import { help } from "./help.js";
 import { shownKey } from "./messages.js";
-import { attempt, badge, card, field, pager, table, textInput, unbroken } from "./parts.js";
+import { attempt } from "./notices.js";
+import { badge, card, pager, table, unbroken } from "./parts.js";
 import { shownTenant } from "./tenants.js";
 
 const PAGE_SIZE = 10;

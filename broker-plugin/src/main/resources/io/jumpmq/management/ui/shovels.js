@@ -2,10 +2,13 @@
 
 import { argumentsEditor } from "./arguments.js";
 import { figures } from "./columns.js";
+import { confirmByName } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
+import { choice, field, folded, form, textInput } from "./forms.js";
 import { listing } from "./listing.js";
-import { attempt, badge, choice, confirmByName, field, folded, form, notice, textInput } from "./parts.js";
+import { attempt, notice } from "./notices.js";
+import { badge } from "./parts.js";
 import { problemBadge } from "./states.js";
 import { vhostChoice } from "./vhosts.js";
 

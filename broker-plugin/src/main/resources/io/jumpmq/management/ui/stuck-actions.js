@@ -1,10 +1,12 @@
 // What an operator can do about stuck keys: about one, the selected ones, or all that match a search.
 
 import { ApiError } from "./api.js";
+import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, counted } from "./format.js";
 import { firstOfKey, shownKey, shownMessage } from "./messages.js";
-import { confirm, notice, table } from "./parts.js";
+import { notice } from "./notices.js";
+import { table } from "./parts.js";
 
 export const WAITING_ADVICE = "A consumer with one handler does not begin the messages behind the one that hangs, even after a skip. Restart that consumer.";
 

@@ -1,11 +1,14 @@
 // The list of a queue's keys that make no progress, with its search, pages and selection.
 
 import { ApiError } from "./api.js";
+import { actionButton as button, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
+import { field, form, textInput } from "./forms.js";
 import { help, helpFor } from "./help.js";
 import { keyFields, shownKey, shownMessage } from "./messages.js";
-import { actionButton as button, attempt, badge, card, dangerButton, field, form, pager, table, textInput, unbroken } from "./parts.js";
+import { attempt } from "./notices.js";
+import { badge, card, pager, table, unbroken } from "./parts.js";
 import { durationField } from "./pause.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
 

@@ -1,11 +1,14 @@
 // The tenants of an elastic queue: their backlogs and overrides, and the actions on one of them.
 
 import { ApiError } from "./api.js";
+import { actionButton as button, dangerButton } from "./dialogs.js";
 import { escaped, h, patch } from "./dom.js";
 import { count, counted, duration, rate } from "./format.js";
+import { field, folded, form, textInput } from "./forms.js";
 import { help } from "./help.js";
 import { purgeAfterPreview } from "./key-backlog.js";
-import { actionButton as button, badge, card, dangerButton, field, folded, form, notice, shortTable, textInput, unbroken } from "./parts.js";
+import { notice } from "./notices.js";
+import { badge, card, shortTable, unbroken } from "./parts.js";
 import { durationField } from "./pause.js";
 import { problemBadge } from "./states.js";
 

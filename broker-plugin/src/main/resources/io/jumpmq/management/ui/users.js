@@ -1,7 +1,10 @@
 // Users and what they may do.
 
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { badge, card, checkbox, confirmByName, field, folded, form, notice, table, textInput } from "./parts.js";
+import { checkbox, field, folded, form, textInput } from "./forms.js";
+import { notice } from "./notices.js";
+import { badge, card, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
 import { vhostChoice } from "./vhosts.js";

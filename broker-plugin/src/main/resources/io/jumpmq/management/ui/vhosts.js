@@ -1,9 +1,12 @@
 // Virtual hosts.
 
 import { figures } from "./columns.js";
+import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, rate, someOf } from "./format.js";
-import { badge, badges, card, checkbox, choice, confirmByName, facts, field, folded, form, notice, table, textInput } from "./parts.js";
+import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
+import { notice } from "./notices.js";
+import { badge, badges, card, facts, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
 import { CHANNEL_RATES, chartsCard, DATA_RATES, QUEUED_MESSAGES } from "./traffic.js";
