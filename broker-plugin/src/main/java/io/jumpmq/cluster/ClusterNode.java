@@ -56,14 +56,19 @@ public final class ClusterNode {
 
     private static final long TICK_MILLIS = 500;
 
-    /** A node's identity and environment. */
+    /**
+     * A node's identity and environment.
+     *
+     * @param heapBytes the size of the heap, which bounds the log entries that the node keeps in memory
+     */
     public record Wiring(
             Member self,
             Incarnation incarnation,
             Loop catalogLoop,
             Links links,
             CatalogRecorder recorder,
-            Random random) {}
+            Random random,
+            long heapBytes) {}
 
     private final Wiring wiring;
     private final int commitsPerSnapshot;
@@ -251,7 +256,7 @@ public final class ClusterNode {
                 store,
                 wiring.recorder::hasRoom,
                 commitsPerSnapshot,
-                Runtime.getRuntime().maxMemory(),
+                wiring.heapBytes,
                 this::send,
                 this::leaderChanged,
                 wiring.random);

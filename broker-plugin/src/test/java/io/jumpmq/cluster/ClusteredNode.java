@@ -52,6 +52,7 @@ final class ClusteredNode {
     private final LogHistory history;
     private final SplittableRandom random;
     private final int commitsPerSnapshot;
+    private final long heapBytes;
     private final SimulatedRaftStore raftStore;
     private SimulatedDisks disks;
     private @Nullable Run run;
@@ -85,6 +86,8 @@ final class ClusteredNode {
         this.history = history;
         this.random = random;
         this.commitsPerSnapshot = commitsPerSnapshot;
+        // With an odd number of commits, the heap is so small that it bounds the Raft log before that number does.
+        this.heapBytes = commitsPerSnapshot % 2 == 1 ? commitsPerSnapshot * (32L << 10) : 1L << 30;
         this.raftStore = new SimulatedRaftStore(invariants, new RaftNodeName("n" + place), flaws);
     }
 
@@ -368,7 +371,8 @@ final class ClusteredNode {
                             catalogLoop,
                             its,
                             history.watch(name(), SimulatedDisks.recorder(opened)),
-                            new Random(random.nextLong())),
+                            new Random(random.nextLong()),
+                            heapBytes),
                     timeouts,
                     commitsPerSnapshot);
             cluster = made;

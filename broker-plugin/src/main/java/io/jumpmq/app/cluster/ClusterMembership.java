@@ -173,7 +173,14 @@ public final class ClusterMembership implements Membership {
         int port = links.listen(settings.listen());
         self = new Member(incarnation.node(), name, settings.host(), port, version);
         node = new ClusterNode(
-                new ClusterNode.Wiring(self, incarnation, catalogLoop, links, feed, new SecureRandom()),
+                new ClusterNode.Wiring(
+                        self,
+                        incarnation,
+                        catalogLoop,
+                        links,
+                        feed,
+                        new SecureRandom(),
+                        Runtime.getRuntime().maxMemory()),
                 settings.timeouts());
         node.follow(feed::applied);
         queues = new ClusterQueues(incarnation, loops.loops(), formats, new DeferredLinks(links, begun));
