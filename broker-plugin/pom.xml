@@ -925,7 +925,7 @@
                     <param>~io.jumpmq.broker.queue.settings.RetrySettings\b.*</param>
                   </targetClasses>
                   <targetTests>
-                    <param>~io.jumpmq.broker.queue.(InheritedWaits|KeyPause|LastOutcome|LongDelays|LostDelays|OutageRules|PackedKeys|PostponedCount|RefusedKey|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
+                    <param>~io.jumpmq.broker.queue.(InheritedWaits|KeyPause|LastOutcome|LostDelays|OutageRules|PackedKeys|PostponedCount|RefusedKey|RetryMemory|RetryRules|RunningTrial|SlowRestart|TenantOutageRules)Test</param>
                     <param>~io.jumpmq.broker.queue.(BatchFailure|DelayedRetry|FatalTurns|HungHandler|ParkedKeys|RestoredSlices|RetryEdges|TenantTrial|Trial|WaitingSuspect|WorkerRequests)Test</param>
                     <param>io.jumpmq.broker.queue.retry.*Test</param>
                   </targetTests>

@@ -56,14 +56,14 @@ const scenarios = {
     await page.getByLabel(`Weight of ${destination}`, {exact: true}).fill('0');
     await page.getByText('carry about 100.0 % of the messages').waitFor();
     await page.getByRole('table', {name: 'Hot keys that move'}).getByText(HOSTILE).waitFor();
-    await page.getByText(`pause until ${destination} has settled`).waitFor();
+    await page.getByText(`wait until ${destination} has settled`).waitFor();
     await page.screenshot({path: path.join(shots, 'ordered-preview.png')});
     await page.getByRole('button', {name: 'Apply'}).click();
     const waits = page.getByRole('table', {name: 'Waits between queues'});
     await waits.getByRole('link', {name: destination}).hover();
     await page.screenshot({path: path.join(shots, 'ordered-waits.png')});
     await window.visit('queues', '/', destination === 'q1' ? 'q2' : 'q1');
-    await page.getByText('Newer messages wait for a change of the ordered ring orders.').waitFor();
+    await page.getByText('Moved keys wait for a change of the ring orders.').waitFor();
     await window.visit('rings', '/', 'orders');
 
     await page.getByRole('button', {name: 'Release…'}).click();
@@ -71,28 +71,6 @@ const scenarios = {
     await waits.waitFor({state: 'detached'});
     await page.getByText('The ring gave up order after 1 change.').waitFor();
     await page.getByRole('table', {name: 'Change history'}).getByText('gave up order').waitFor();
-    await window.close();
-  },
-
-  async delays(browser) {
-    await declareRing('orders', {q1: 1, q2: 1});
-    await api('PUT', ['policies', '/', 'ordered'], {pattern: '^orders$', definition: {ordered: true}});
-    const {destination} = await locate('orders', 'key');
-    await api('POST', ['exchanges', '/', 'orders', 'publish'], {properties: {}, routing_key: 'key', payload: '', payload_encoding: 'string'});
-    await api('PUT', ['queues', '/', destination, 'pause'], {});
-    const window = await Window.open(browser);
-    const {page} = window;
-    await window.login();
-    await page.getByRole('heading', {name: 'Overview'}).waitFor();
-    await window.visit('rings', '/', 'orders');
-
-    await page.getByLabel(`Weight of ${destination}`, {exact: true}).fill('0');
-    await page.getByText(`the keys of ${destination} (until resumed)`).waitFor();
-    await page.getByRole('button', {name: 'Apply'}).click();
-    await page.getByText('Move delayed keys?').waitFor();
-    assert.strictEqual((await locate('orders', 'key')).destination, destination);
-    await page.getByRole('button', {name: 'Move', exact: true}).click();
-    await page.getByText('Applied:').waitFor();
     await window.close();
   },
 

@@ -129,11 +129,6 @@ class WebUiIT {
     }
 
     @Test
-    void asksBeforeAnOrderedRingMovesTheKeysOfAPausedQueue() throws Exception {
-        play("delays");
-    }
-
-    @Test
     void movesOnlyTheKeysThatMustMove() throws Exception {
         play("minimal");
     }

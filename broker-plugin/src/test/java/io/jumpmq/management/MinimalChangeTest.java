@@ -7,14 +7,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.DefaultConsumer;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.testing.Timeouts;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,7 +20,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -222,57 +219,21 @@ class MinimalChangeTest {
     }
 
     @Test
-    void anOrderedRingRefusesToWaitForABacklogWithoutAConsumer() throws Exception {
+    void anOrderedRingTakesTheChangeAlthoughAShrinkingQueueHasABacklogAndNoConsumer() throws Exception {
         declare(Map.of("x-ordered", true), 100, 100, 100);
         channel.basicPublish("", "a", null, new byte[0]);
-        channel.basicPublish("", "b", null, new byte[0]);
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
-        Channel worker = channel.getConnection().createChannel();
-        worker.basicConsume("b", new DefaultConsumer(worker));
 
         await().untilAsserted(
-                        () -> assertThat(refuse("preview x a=0 --minimal")).contains("no consumer: a."));
-        await().untilAsserted(() -> assertThat(succeed("preview x b=0 --minimal"))
-                .contains("all queues that gain keys (a, c)", "the shrinking queues (b)"));
-        assertThat(api.post("rings/%2F/x/preview", "{\"weights\": {\"a\": 0}, \"minimal\": true}")
-                        .expect(400)
-                        .json()
-                        .toString())
-                .contains("ring drain --move");
-        refuse("set x a=50 --minimal --yes");
+                        () -> assertThat(api.post("rings/%2F/x/preview", "{\"weights\": {\"a\": 0}, \"minimal\": true}")
+                                        .expect(200)
+                                        .json()
+                                        .at("/wait/without_consumers")
+                                        .toString())
+                                .isEqualTo("[\"a\"]"));
+        succeed("set x a=0 --minimal --yes");
 
-        // A wait from the binds may cover the message in a. The retirement then ends only when a consumer has
-        // acknowledged it.
-        worker.close();
-        channel.basicConsume("b", true, new DefaultConsumer(channel));
-        follow(refuse("drain x a --minimal --yes"));
-        assertThat(weights()).isEqualTo("{b=100, c=100}");
-    }
-
-    /** The broker reports a hang only after 55 s. */
-    @Test
-    @Tag("sweep")
-    @Timeout(300)
-    void anOrderedRingRefusesToWaitForAConsumerThatHangs() throws Exception {
-        declare(Map.of("x-ordered", true), 100, 100, 100);
-        Channel hanging = connection.createChannel();
-        hanging.basicConsume("a", new DefaultConsumer(hanging));
-        channel.basicPublish("", "a", null, new byte[0]);
-        await().atMost(Duration.ofMinutes(2))
-                .pollInterval(Duration.ofSeconds(1))
-                .until(() -> api.get("problems").json().findValuesAsText("kind").contains("hanging"));
-
-        String refusal = refuse("drain x a --minimal --yes");
-        assertThat(refusal).contains("whose consumers hang: a.").endsWith("jumpmq ring check x");
-        assertThat(ring("check x").out()).contains("has not acknowledged", "127.0.0.1");
-        refuse("set x a=50 --minimal --yes");
-        api.post("rings/%2F/x/preview", "{\"weights\": {\"a\": 0}, \"minimal\": true}")
-                .expect(400);
-        succeed("preview x b=0 --minimal");
-
-        hanging.close();
-        channel.basicConsume("a", true, new DefaultConsumer(channel));
-        await().untilAsserted(() -> succeed("drain x a --minimal --yes"));
+        assertThat(weights()).isEqualTo("{b=150, c=150}");
     }
 
     @Test

@@ -86,7 +86,7 @@ class OrderedRingOperationsTest {
     @Test
     void ringWaitsAreEstimatedShownAndReleased() throws Exception {
         await().untilAsserted(() -> assertThat(ring("preview x new=1").out())
-                .contains("pause until old has settled 3 messages", "settled nothing recently. Waits have no timeout"));
+                .contains("wait until old has settled 3 messages", "settled nothing recently. Waits have no timeout"));
         ring("set x old=0 new=1 --yes");
         publish(1);
         ring("set x new=0 third=1 --yes");
@@ -196,7 +196,7 @@ class OrderedRingOperationsTest {
         assertThat(api.get("queues/%2F/old").json().has("waits_for_rings")).isFalse();
         assertThat(CommandLineRun.of("queues", "members", "elastic", "--uri", uri)
                         .out())
-                .contains("Newer messages wait for a change of the ordered ring x;");
+                .contains("Moved keys wait for a change of the ring x;");
 
         ring("release x");
 

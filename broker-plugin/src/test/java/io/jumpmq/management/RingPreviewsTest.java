@@ -216,7 +216,7 @@ class RingPreviewsTest {
         channel.basicPublish("", "b", null, new byte[0]);
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
 
-        assertThat(ring("revert ordered --yes").out()).contains("The ring is ordered");
+        assertThat(ring("revert ordered --yes").out()).contains("To stay in order, the moved keys wait");
         assertThat(ring("show ordered").out()).contains("a waits for b");
     }
 

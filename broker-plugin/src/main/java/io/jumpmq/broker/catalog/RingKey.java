@@ -7,9 +7,7 @@ import io.jumpmq.broker.exchange.KeySource;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
-import io.jumpmq.broker.queue.settings.TenantSettings;
 import io.jumpmq.broker.queue.stats.StuckKey;
-import io.jumpmq.broker.queue.tenant.TenantNames;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
@@ -53,19 +51,6 @@ public record RingKey(OptionalLong hash, Set<Destination> entrances) {
                 && reported.length < StuckKey.MAX_KEY_BYTES
                 && isCertain(ring, key);
         return new RingKey(isKnown ? OptionalLong.of(ring.hash(key)) : OptionalLong.empty(), entrances);
-    }
-
-    /** The hash that a ring computes for a tenant's messages; empty unless it hashes the header that names the tenant. */
-    public static OptionalLong hashOfTenant(ConsistentHashRouter ring, QueueRecord queue, String tenant) {
-        ElasticSettings elastic = queue.settings().elastic();
-        TenantSettings tenants = elastic == null ? null : elastic.tenants();
-        byte[] name = tenant.getBytes(UTF_8);
-        boolean isKnown = tenants != null
-                && tenants.header() != null
-                && tenants.header().equals(ring.source().header())
-                && !TenantNames.mayBeShortened(tenant)
-                && isCertain(ring, name);
-        return isKnown ? OptionalLong.of(ring.hash(name)) : OptionalLong.empty();
     }
 
     /** Whether the text of the value that a ring hashes determines the hash. */

@@ -12,7 +12,6 @@ import io.jumpmq.broker.queue.port.KeyPage;
 import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.retry.KeyState;
-import io.jumpmq.broker.queue.stats.LongDelay;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -45,11 +44,6 @@ record LocalKeys(MessageQueue core, Predicate<byte[]> selection, Loop loop, Queu
     @Override
     public void paused(Loop from, Receiver<QueueReply<List<byte[]>>> answer) {
         requests.describe(from, answer, () -> keys().paused());
-    }
-
-    @Override
-    public void longDelays(Loop from, long minMillis, int limit, Receiver<QueueReply<List<LongDelay>>> answer) {
-        requests.describe(from, answer, () -> core.longDelays(minMillis, limit, loop.nowMillis()));
     }
 
     @Override

@@ -27,7 +27,6 @@ import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.QueueSettings;
-import io.jumpmq.broker.queue.stats.LongDelay;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
@@ -239,11 +238,6 @@ public final class MessageQueue {
     /** The operations that operators apply to the queue's keys, until the key or tenant changes. */
     public KeyControl keys() {
         return new KeyControl(parts);
-    }
-
-    /** See {@code KeyOperations.longDelays}. */
-    public List<LongDelay> longDelays(long minMillis, int limit, long nowMillis) {
-        return new LongDelays(parts, minMillis, nowMillis).find(limit);
     }
 
     /** The operations by which workers ask for more time, postpone a message or back off. */

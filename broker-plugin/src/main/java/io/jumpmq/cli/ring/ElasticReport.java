@@ -44,7 +44,7 @@ final class ElasticReport {
         }
         queue.path("warnings").forEach(warning -> text.append("WARNING: " + printable(warning.asText()) + "\n"));
         for (JsonNode ring : queue.path("waits_for_rings")) {
-            text.append("Newer messages wait for a change of the ordered ring " + printable(ring.asText())
+            text.append("Moved keys wait for a change of the ring " + printable(ring.asText())
                     + "; 'jumpmq ring show' lists the waits.\n");
         }
         text.append(queue.path("members").isEmpty() ? "\nNo members.\n" : "\n" + memberTable(queue));

@@ -20,8 +20,8 @@ final class MoveConsent {
     /**
      * Returns whether the change may proceed, and asks the user if it moves a larger share of keys or of messages than
      * {@code --ask-above}. Without a terminal it throws instead of asking, and only the share of keys counts, so that a
-     * script's result does not depend on the current traffic. Moving a key that an operator has paused, or that would
-     * lose its order on an ordered ring, always needs confirmation. {@code --yes} confirms everything.
+     * script's result does not depend on the current traffic. Moving a key that an operator has paused
+     * always needs confirmation. {@code --yes} confirms everything.
      */
     boolean given(Console console, double keys, MovedTraffic traffic) {
         double messages = traffic.share().orElse(0);
@@ -31,10 +31,6 @@ final class MoveConsent {
         } else if (traffic.movesPausedKeys() && !console.interactive()) {
             throw new UsageException("this change may move paused keys, and there is no terminal to confirm that;"
                     + " resume or skip them first, or use --yes");
-        } else if (traffic.movesDelayedKeys()) {
-            return given(
-                    console,
-                    "Move " + Amounts.spacedPercent(keys) + " of all keys, although some may lose their order?");
         } else if (traffic.movesPausedKeys()) {
             return console.confirms(
                     "Move " + Amounts.spacedPercent(keys) + " of all keys, and leave these pauses behind?");

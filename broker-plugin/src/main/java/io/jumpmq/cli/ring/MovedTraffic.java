@@ -21,7 +21,6 @@ final class MovedTraffic {
     private static final int MAX_KEYS = 10;
 
     private final Forecast forecast;
-    private final String delayWarnings;
 
     /** What a command's JSON shows of the forecast. */
     private final Record shown;
@@ -30,22 +29,20 @@ final class MovedTraffic {
 
     private record OfFile(List<Warning> warnings) {}
 
-    private MovedTraffic(Forecast forecast, String delayWarnings, Record shown, @Nullable ScalingReport scaling) {
+    private MovedTraffic(Forecast forecast, Record shown, @Nullable ScalingReport scaling) {
         this.forecast = forecast;
-        this.delayWarnings = delayWarnings;
         this.shown = shown;
         this.scaling = scaling;
     }
 
     /** Reads the preview of an elastic queue's change, which has some of a ring's fields. */
     static MovedTraffic of(JsonNode preview) {
-        Forecast forecast = JsonRecords.read(preview, Forecast.class);
-        return new MovedTraffic(forecast, "", forecast, null);
+        return of(JsonRecords.read(preview, Forecast.class));
     }
 
-    /** The forecast for a change of a live ring. Only such a change can move keys that have long delays. */
-    static MovedTraffic ofRing(String vhost, Forecast forecast) {
-        return new MovedTraffic(forecast, DelayReport.moving(vhost, forecast), forecast, null);
+    /** The forecast for a change of a live ring. */
+    static MovedTraffic of(Forecast forecast) {
+        return new MovedTraffic(forecast, forecast, null);
     }
 
     /**
@@ -58,18 +55,11 @@ final class MovedTraffic {
 
     private static MovedTraffic withoutTraffic(List<Warning> warnings) {
         return new MovedTraffic(
-                new Forecast(null, List.of(), List.of(), 0, List.of(), null, List.of(), warnings),
-                "",
-                new OfFile(warnings),
-                null);
-    }
-
-    Forecast forecast() {
-        return forecast;
+                new Forecast(null, List.of(), List.of(), 0, null, List.of(), warnings), new OfFile(warnings), null);
     }
 
     MovedTraffic with(ScalingReport report) {
-        return new MovedTraffic(forecast, delayWarnings, shown, report);
+        return new MovedTraffic(forecast, shown, report);
     }
 
     /** Describes what {@code --minimal} has made of the weights; empty without that option. */
@@ -99,13 +89,8 @@ final class MovedTraffic {
         return !PauseReport.moving(forecast).isEmpty();
     }
 
-    /** Whether the change may move a key whose messages wait for longer than its ordered ring does. */
-    boolean movesDelayedKeys() {
-        return !delayWarnings.isEmpty();
-    }
-
     /**
-     * A line with the shares of keys and of messages, a line for each hot, paused or delayed key that moves, and an ordered
+     * A line with the shares of keys and of messages, a line for each hot or paused key that moves, and an ordered
      * ring's expected wait.
      */
     String text(double keyShare) {
@@ -114,7 +99,7 @@ final class MovedTraffic {
 
     /**
      * Returns the end of a line that the caller has begun: the conjunction and the share of messages that move, if that
-     * is known. Further lines name the hot, paused and delayed keys that move, the nodes that have not answered, and an ordered
+     * is known. Further lines name the hot and paused keys that move, the nodes that have not answered, and an ordered
      * ring's expected wait.
      */
     String textAfter(String conjunction) {
@@ -129,7 +114,7 @@ final class MovedTraffic {
         for (String node : forecast.unansweredNodes()) {
             text.append("node " + name(node) + " has not answered: its messages are not counted\n");
         }
-        return text + PauseReport.moving(forecast) + delayWarnings + OrderReport.estimate(forecast.longestWait());
+        return text + PauseReport.moving(forecast) + OrderReport.estimate(forecast.longestWait());
     }
 
     private static String line(Forecast.HotKey key) {

@@ -115,7 +115,7 @@ final class OrderReport {
         if (wait == null) {
             return "";
         }
-        String pause = "The ring is ordered: queues that gain keys pause ";
+        String pause = "To stay in order, the moved keys wait ";
         String until = "until " + RingReport.printable(wait.queue()) + " has settled " + messages(wait.messages());
         Double seconds = wait.seconds();
         if (seconds == null) {

@@ -203,7 +203,7 @@ public final class RingReport {
      */
     static String planOfFile(String title, WeightChange change, Map<String, Integer> pins, Format format) {
         RingPlan<String> plan = change.plan();
-        MovedTraffic traffic = change.complete(MovedTraffic.ofFile(plan.change()), name -> false, pins);
+        MovedTraffic traffic = change.complete(MovedTraffic.ofFile(plan.change()), pins);
         RingState<String> before = plan.change().before();
         if (before.algorithm() != HashAlgorithm.RABBITMQ || before.seed() != 0 || before.bucketCount() == 0) {
             return plan(title, plan, traffic, pins, format);
@@ -234,7 +234,7 @@ public final class RingReport {
             Map<String, Integer> pins,
             Format format) {
         RingPlan<String> plan = change.plan();
-        MovedTraffic traffic = change.complete(health.forecast(plan.change()), health::hangs, pins);
+        MovedTraffic traffic = change.complete(health.forecast(plan.change()), pins);
         if (format == Format.json) {
             Map<String, Object> json = json(plan, traffic, pins);
             json.put("moved_to_down", health.movedToDown(plan.change()));

@@ -5,7 +5,6 @@ import io.jumpmq.cli.common.RefusedException;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.management.api.rings.MinimalChange;
 import io.jumpmq.management.api.rings.MinimalReport;
-import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.text.Shell;
@@ -13,7 +12,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The weights that a command sets, and their plan. With {@code --minimal}, they differ from those that the user named. */
@@ -109,20 +107,14 @@ final class WeightChange {
     /**
      * Adds the description of the scaling to the change's forecast, if there is one.
      *
-     * @param hangs whether a destination's consumer hangs
      * @param pins the ring's pins after the change
-     * @throws RefusedException if the scaled weights would stall an ordered ring
      */
-    MovedTraffic complete(MovedTraffic forecast, Predicate<String> hangs, Map<String, Integer> pins) {
+    MovedTraffic complete(MovedTraffic forecast, Map<String, Integer> pins) {
         if (report == null) {
             return forecast;
         }
-        Forecast preview = forecast.forecast();
-        report.stall(preview, hangs).ifPresent(reason -> {
-            throw new RefusedException(RingReport.printable(reason));
-        });
         return forecast.with(new ScalingReport(
-                report.document(preview, pins::containsKey, RingFile::plain),
+                report.document(pins::containsKey, RingFile::plain),
                 report.change().isRelative(),
                 isRepeated));
     }

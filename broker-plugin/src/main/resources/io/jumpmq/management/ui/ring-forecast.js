@@ -5,7 +5,7 @@ import { percent } from "./format.js";
 import { incomplete } from "./outage.js";
 import { table, warning } from "./parts.js";
 import { waitEstimate } from "./ring-order.js";
-import { delayWarning, pauseWarning } from "./ring-pauses.js";
+import { pauseWarning } from "./ring-pauses.js";
 
 const ROWS = 5;
 const route = key => `${key.from ?? "(unroutable)"} → ${key.to ?? "(unroutable)"}`;
@@ -25,7 +25,7 @@ function warnings(preview) {
     return preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`));
 }
 
-/** The least possible movement, the warnings, the share of messages, the hot, paused and delayed keys that move, and an ordered ring's wait. */
+/** The least possible movement, the warnings, the share of messages, the hot and paused keys that move, and an ordered ring's wait. */
 export function forecast(preview) {
     const { moved_message_share: share, moved_hot_keys: keys } = preview;
     return h(
@@ -38,7 +38,6 @@ export function forecast(preview) {
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),
         keys.length > ROWS && h("p", { class: "muted" }, `And ${keys.length - ROWS} more.`),
         pauseWarning(preview),
-        delayWarning(preview),
         incomplete(preview.unanswered_nodes),
         preview.wait !== null && waitEstimate(preview.wait),
     );

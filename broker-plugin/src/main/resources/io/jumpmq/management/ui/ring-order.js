@@ -14,7 +14,7 @@ function timeout(millis) {
 
 /** Describes the `wait` of a preview. */
 export function waitEstimate(wait) {
-    const pause = "The ring is ordered: queues that gain keys pause";
+    const pause = "To stay in order, the moved keys wait";
     const backlog = wait.messages === null ? "its messages" : counted(wait.messages, "message");
     const until = `until ${wait.queue} has settled ${backlog}`;
     if (wait.seconds === null) {
@@ -31,8 +31,8 @@ export function waitNotes(queue) {
         banner(
             "info",
             `ring ${ring}`,
-            `Newer messages wait for a change of the ordered ring ${ring}.`,
-            "This queue gained keys, and other queues must first settle their older messages.",
+            `Moved keys wait for a change of the ring ${ring}.`,
+            "Their old queues must first settle their older messages.",
             help("ordered ring", "settle"),
         ),
     );
@@ -104,7 +104,7 @@ export function waitsCard(view, ring) {
         h(
             "p",
             null,
-            "These queues gained keys, and hold newer messages until the older ones are settled. ",
+            "The keys that moved to these queues wait until their older messages are settled. ",
             ring.ordered && timeout(ring.ordered_timeout),
         ),
         table({ caption: "Waits between queues", columns, rows: ring.waits }),

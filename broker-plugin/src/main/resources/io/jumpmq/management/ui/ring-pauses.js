@@ -1,8 +1,8 @@
-// The paused keys that a ring change would take from their queues, or has taken, and the delayed keys that would lose their order.
+// The paused keys that a ring change would take from their queues, or has taken.
 
 import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
-import { counted, duration, someOf } from "./format.js";
+import { counted, someOf } from "./format.js";
 import { warning } from "./parts.js";
 
 const named = key => `${key.key ?? `0x${key.hex}`} of ${key.queue}`;
@@ -26,29 +26,9 @@ export function pauseWarning(preview) {
     );
 }
 
-function delayed(delay) {
-    const subject = { queue: `the keys of ${delay.queue}`, unlisted: `unlisted keys of ${delay.queue}` }[delay.scope] ?? `${delay.scope} ${named(delay)}`;
-    return `${subject} (${delay.milliseconds === null ? "until resumed" : `up to ${duration(delay.milliseconds)}`})`;
-}
-
-/** Warns of the keys that a previewed change moves although their messages wait for longer than the ordered ring does. */
-export function delayWarning(preview) {
-    const delays = preview.moved_long_delays ?? [];
-    return (
-        delays.length > 0 &&
-        h(
-            "p",
-            { class: "problem" },
-            `These may lose their order, because their messages wait for longer than the ring does: ${someOf(delays.map(delayed))}. `,
-            "To keep it, change the ring later, resume or retry them first, or raise the ring's ordered-timeout.",
-        )
-    );
-}
-
-/** Resolves to whether the change may go ahead. The user is asked only if paused or delayed keys move. */
+/** Resolves to whether the change may go ahead. The user is asked only if paused keys move. */
 export async function acceptsPauses(preview) {
-    const told = [pauseWarning(preview), delayWarning(preview)].filter(Boolean);
-    return told.length === 0 || confirm({ title: `Move ${movesPausedKeys(preview) ? "paused" : "delayed"} keys?`, told, button: "Move" });
+    return !movesPausedKeys(preview) || confirm({ title: "Move paused keys?", told: [pauseWarning(preview)], button: "Move" });
 }
 
 /** A banner for pauses that stayed on a queue when a ring change moved their keys, or null if there are none. */

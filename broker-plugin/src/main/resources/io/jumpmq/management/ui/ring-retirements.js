@@ -6,7 +6,6 @@ import { count, percent } from "./format.js";
 import { help } from "./help.js";
 import { attempt, notice } from "./notices.js";
 import { badge, card, table } from "./parts.js";
-import { delayWarning } from "./ring-pauses.js";
 import { troubleOf } from "./ring-problems.js";
 import { href } from "./routes.js";
 import { problemBadge } from "./states.js";
@@ -20,15 +19,13 @@ async function retire(view, ring, queue) {
         ? preview.moved - preview.destinations.find(d => d.destination === queue).share_before
         : preview.flows.filter(flow => flow.from !== queue).reduce((sum, flow) => sum + flow.share, 0);
     const order = ring.ordered
-        ? "The ring is ordered, so they keep their order too. A queue that gains them holds all its new messages back until their older ones are finished."
+        ? "The ring is ordered, so they keep their order too."
         : "The ring is not ordered, so their newer messages may overtake their older ones.";
     const sure = await confirm({
         title: `Retire ${queue}?`,
         told: [
             h("p", null, "The queue leaves the ring, and each of its messages moves to its key's new queue, before that key's newer messages."),
             otherShare > 0 && h("p", null, `Another ${percent(otherShare)} of all keys move between the remaining queues. ${order}`),
-            // The retirement waits for the retiring queue's own delays.
-            delayWarning({ moved_long_delays: preview.moved_long_delays?.filter(delay => delay.queue !== queue) }),
         ],
         button: "Retire",
     });

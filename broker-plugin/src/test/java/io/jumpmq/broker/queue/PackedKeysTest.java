@@ -15,7 +15,6 @@ import io.jumpmq.broker.queue.port.KeyOperations.Outcome;
 import io.jumpmq.broker.queue.port.KeyRange;
 import io.jumpmq.broker.queue.settings.Balance;
 import io.jumpmq.broker.queue.settings.RetrySettings;
-import io.jumpmq.broker.queue.stats.LongDelay;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import java.util.ArrayList;
@@ -66,18 +65,6 @@ class PackedKeysTest {
         assertThat(test.queue.statistics().footprint()).isZero();
         assertThat(test.output.keyBytes).isLessThan(8 << 10);
         assertThat(figures()).isEqualTo(new StuckFigures(0, 0, false, null, 0, false, 0, 0, 0, 0, 0, Long.MAX_VALUE));
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void oneLongDelayStandsForAllOfThem(boolean fails) {
-        park(fails, "t/k");
-
-        List<LongDelay> delays = test.queue.longDelays(HOUR / 2, KEYS, test.now);
-
-        assertThat(delays).hasSizeLessThan(20);
-        assertThat(delays.get(delays.size() - 1).scope()).isEqualTo(LongDelay.Scope.UNLISTED);
-        assertThat(test.queue.longDelays(2 * HOUR, KEYS, test.now)).isEmpty();
     }
 
     @ParameterizedTest

@@ -15,7 +15,7 @@ class RingProblemsTest {
             + "{'destination':'worker','destination_type':'exchange'}]";
 
     private static RingHealth health(String ring, String problems) {
-        return new RingHealth("/", Api.json(("{" + ring + "," + problems + "}").replace('\'', '"')), Map.of());
+        return new RingHealth(Api.json(("{" + ring + "," + problems + "}").replace('\'', '"')), Map.of());
     }
 
     private static String row(String queue, String severity) {

@@ -33,9 +33,7 @@ class WaitEstimateTest {
                   {"destination": "c", "destination_type": "queue", "messages": 9000, "settle_rate": 1}]}
                 """.formatted(messages, rate));
 
-        assertThat(new RingHealth("/", status, Map.of())
-                        .forecast(ring.bind("c", 2))
-                        .text(0))
+        assertThat(new RingHealth(status, Map.of()).forecast(ring.bind("c", 2)).text(0))
                 .contains(expected);
     }
 }

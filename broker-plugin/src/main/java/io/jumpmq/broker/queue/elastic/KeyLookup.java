@@ -35,12 +35,6 @@ public final class KeyLookup {
                 message -> parts.messageKeys().tenantOf(message).equals(name));
     }
 
-    /** See {@link Tenants#all}. Empty unless the queue has tenants. */
-    public Stream<? extends Tenant> tenants() {
-        Tenants<TenantBacklog> tenants = parts.tenants();
-        return tenants == null ? Stream.empty() : tenants.all().stream();
-    }
-
     /** A tenant whose counts include all its messages; null if some of them may not have been read yet. */
     public @Nullable Tenant countedTenant(String name) {
         Tenants<TenantBacklog> tenants = parts.tenants();

@@ -2,7 +2,6 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
-import io.jumpmq.broker.queue.stats.LongDelay;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.broker.queue.stats.StuckKeys;
 import java.util.List;
@@ -91,14 +90,6 @@ public interface KeyOperations {
 
     /** Lists the keys that an operator or the delivery limit has paused. */
     void paused(Loop from, Receiver<QueueReply<List<byte[]>>> answer);
-
-    /**
-     * Lists the delays that end more than {@code minMillis} from now. Those of keys and tenants count only in an elastic
-     * queue.
-     *
-     * @param limit the most keys and tenants to name. One further entry stands for all others
-     */
-    void longDelays(Loop from, long minMillis, int limit, Receiver<QueueReply<List<LongDelay>>> answer);
 
     /**
      * Lists the stuck keys to which an action on all of them applies, in the order in which they got stuck: {@link

@@ -196,15 +196,6 @@ public final class KeyState {
         return isDelayed() && !isPaused();
     }
 
-    /**
-     * When both its delay and its pause have ended; {@link QueueEntry#NEVER} if that needs an operator. A wait for the end of
-     * an outage does not count, because it may end at any time.
-     */
-    public long parkedUntilMillis() {
-        return Math.max(
-                awaitsEndOfOutage() ? NOT_DELAYED : dueMillis, isPausedByOperator ? pausedUntilMillis : NOT_DELAYED);
-    }
-
     /** The time until both its delay and its pause have ended; -1 if it has neither, or if one has no known end. */
     private long nextAttemptInMillis(long nowMillis) {
         long atMillis = Math.max(dueMillis, isPausedByOperator ? pausedUntilMillis : NOT_DELAYED);

@@ -74,7 +74,6 @@ final class PackedKeys {
     private long lastSerial;
     private int postponed;
     private long rowBytes;
-    private long latestDueMillis = Long.MIN_VALUE;
 
     PackedKeys(int maxDueKeys) {
         this.maxDueKeys = maxDueKeys;
@@ -102,7 +101,6 @@ final class PackedKeys {
         Group group = groupOf(state);
         byte[] bytes = KeyStateFormat.encode(state);
         group.outage = state.outage == null ? group.outage : state.outage;
-        latestDueMillis = Math.max(latestDueMillis(), state.dueMillis);
         rows.add(state.id, group, state.dueMillis, bytes);
         count(state, bytes, 1);
         changed(group);
@@ -190,11 +188,6 @@ final class PackedKeys {
     /** The id of that key, which must exist. */
     long nextId() {
         return rows.key(next.first().rows.first());
-    }
-
-    /** An upper bound for the ends of all delays; {@link Long#MIN_VALUE} if no key is packed. */
-    long latestDueMillis() {
-        return rows.size() == 0 ? Long.MIN_VALUE : latestDueMillis;
     }
 
     /** Whether a key's tenant has fewer due keys than its share. */

@@ -154,7 +154,7 @@ public abstract class Tenant {
     }
 
     /** When both its pause and its back-off have ended; a past time if it has neither. */
-    public final long stoppedUntilMillis() {
+    private long stoppedUntilMillis() {
         return Math.max(rules.pausedUntilMillis(), backOffEndMillis());
     }
 

@@ -30,9 +30,4 @@ public final class TenantNames {
         return text.substring(0, text.offsetByCodePoints(0, kept)) + "#"
                 + Long.toHexString(HashAlgorithm.JUMP.hash(bytes));
     }
-
-    /** Whether a name may differ from the bytes in its tenant's messages. */
-    public static boolean mayBeShortened(String name) {
-        return name.contains("#");
-    }
 }

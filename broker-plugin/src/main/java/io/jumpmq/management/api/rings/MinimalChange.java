@@ -133,20 +133,4 @@ public final class MinimalChange<D> {
                 + weights.values().stream().mapToLong(Integer::longValue).sum());
         return RingPlan.of(before, weights).change().movement().total();
     }
-
-    /** The destinations whose weights rise. */
-    Stream<D> growing() {
-        return whoseWeightChanges(1);
-    }
-
-    /** The destinations whose weights fall. */
-    Stream<D> shrinking() {
-        return whoseWeightChanges(-1);
-    }
-
-    private Stream<D> whoseWeightChanges(int sign) {
-        return weights().entrySet().stream()
-                .filter(one -> Integer.signum(one.getValue() - present.getOrDefault(one.getKey(), 0)) == sign)
-                .map(Map.Entry::getKey);
-    }
 }

@@ -3,16 +3,13 @@ package io.jumpmq.management.api.rings;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.management.api.rings.document.ChangeDocument;
-import io.jumpmq.management.api.rings.document.StatusDocument;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingPlan;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** The HTTP API's preview of a {@link MinimalChange}. */
 final class MinimalPreview {
@@ -22,15 +19,11 @@ final class MinimalPreview {
      * Previews a change after scaling its weights.
      *
      * @param unscaled the change as the request names it
-     * @param status the ring before the change
      * @param describe gives the ordinary preview of a change
-     * @throws HttpError if the ring cannot take the scaled weights, or would stall
+     * @throws HttpError if the ring cannot take the scaled weights
      */
     static ChangeDocument.Scaled of(
-            Call call,
-            RingChange<RingMember> unscaled,
-            StatusDocument status,
-            Function<RingChange<RingMember>, ChangeDocument> describe) {
+            Call call, RingChange<RingMember> unscaled, Function<RingChange<RingMember>, ChangeDocument> describe) {
         Map<RingMember, Integer> named = new LinkedHashMap<>();
         unscaled.weights().forEach((member, weight) -> {
             if (weight.changed()) {
@@ -49,14 +42,8 @@ final class MinimalPreview {
         RingMemory.reserveBuckets(call, 2L * unscaled.before().bucketCount());
         ChangeDocument preview =
                 describe.apply(RingPlan.of(unscaled.before(), minimal.weights()).change());
-        Set<String> hanging = status.destinations().stream()
-                .filter(one -> one.hangs() && !one.name().isExchange())
-                .map(one -> one.name().destination())
-                .collect(Collectors.toSet());
-        report.stall(preview.forecast(), member -> hanging.contains(name(member)))
-                .ifPresent(MinimalPreview::refuse);
         return new ChangeDocument.Scaled(
-                preview, report.document(preview.forecast(), member -> isPinned(call, member), MinimalPreview::name));
+                preview, report.document(member -> isPinned(call, member), MinimalPreview::name));
     }
 
     private static String name(RingMember member) {

@@ -3,7 +3,6 @@ package io.jumpmq.management.api.rings;
 import static java.util.stream.Collectors.joining;
 
 import io.jumpmq.management.api.rings.document.DestinationName;
-import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.management.api.rings.document.Scaling;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.Ring;
@@ -25,9 +24,6 @@ import java.util.stream.Stream;
  * @param <D> how the ring identifies a destination
  */
 public final class MinimalReport<D> {
-    private static final String ALL_WOULD_WAIT =
-            "the ring is ordered, so with --minimal all queues that gain keys would wait for these queues, ";
-
     /**
      * How messages and commands name a ring and its destinations.
      *
@@ -96,8 +92,7 @@ public final class MinimalReport<D> {
             return advice; // A command cannot name an exchange as a destination.
         }
         return advice + ": "
-                + command(
-                        "set",
+                + setCommand(
                         larger.entrySet().stream().map(one -> names.of().apply(one.getKey()) + "=" + one.getValue()));
     }
 
@@ -105,45 +100,11 @@ public final class MinimalReport<D> {
         return Amounts.percent(change.cost(weights, reserveBuckets));
     }
 
-    private String command(String verb, Stream<String> arguments) {
+    private String setCommand(Stream<String> arguments) {
         List<String> all = arguments.toList();
         boolean looksLikeOption = all.stream().anyMatch(argument -> argument.startsWith("-"));
-        return "jumpmq ring " + verb + " " + names.ring() + (looksLikeOption ? " -- " : " ")
+        return "jumpmq ring set " + names.ring() + (looksLikeOption ? " -- " : " ")
                 + all.stream().map(Shell::quote).collect(joining(" "));
-    }
-
-    /**
-     * Why the change would stall an ordered ring, with the alternatives; empty if it would not.
-     *
-     * @param hangs whether the broker reports that a destination's consumer hangs
-     */
-    public Optional<String> stall(Forecast forecast, Predicate<D> hangs) {
-        Forecast.Wait wait = forecast.longestWait();
-        return wait == null
-                ? Optional.empty()
-                : stallWithoutConsumers(wait.withoutConsumers()).or(() -> stallByHangs(hangs));
-    }
-
-    /** A retirement is no alternative here, because it waits for the hanging deliveries too. */
-    private Optional<String> stallByHangs(Predicate<D> hangs) {
-        String queues = list(change.shrinking().filter(names.isQueue()).filter(hangs));
-        return queues.isEmpty()
-                ? Optional.empty()
-                : Optional.of(ALL_WOULD_WAIT + "whose consumers hang: " + queues
-                        + ". Repair or stop those consumers' processes, and then try again. This command names them: "
-                        + "jumpmq ring check " + names.ring());
-    }
-
-    private Optional<String> stallWithoutConsumers(List<String> queues) {
-        if (queues.isEmpty()) {
-            return Optional.empty();
-        }
-        String reason = ALL_WOULD_WAIT + "which have a backlog and no consumer: " + RingWarnings.list(queues.stream());
-        return Optional.of(
-                queues.size() < change.present().size()
-                        ? reason + ". Start their consumers, or retire them: "
-                                + command("drain --move", queues.stream())
-                        : reason + ". Start their consumers; 'ring drain --move' cannot retire all queues of a ring");
     }
 
     /**
@@ -151,7 +112,7 @@ public final class MinimalReport<D> {
      *
      * @param isPinned whether a destination is pinned after the change
      */
-    public Scaling document(Forecast forecast, Predicate<D> isPinned, Function<D, String> plainNames) {
+    public Scaling document(Predicate<D> isPinned, Function<D, String> plainNames) {
         List<Scaling.Weight> all = new ArrayList<>();
         change.weights()
                 .forEach((one, weight) -> all.add(new Scaling.Weight(
@@ -160,27 +121,18 @@ public final class MinimalReport<D> {
                         change.present().getOrDefault(one, 0),
                         scaled.wanted().getOrDefault(one, 0),
                         weight)));
-        return new Scaling(all, scaled.roundingError(), warnings(forecast, isPinned));
+        return new Scaling(all, scaled.roundingError(), warnings(isPinned));
     }
 
-    private List<Warning> warnings(Forecast forecast, Predicate<D> isPinned) {
-        List<Warning> all = new ArrayList<>();
-        if (forecast.longestWait() != null) {
-            all.add(new Warning(
-                    "all_wait",
-                    "the ring is ordered, so all queues that gain keys (" + list(change.growing())
-                            + ") deliver no new messages until the shrinking queues (" + list(change.shrinking())
-                            + ") have settled their older ones"));
-        }
+    private List<Warning> warnings(Predicate<D> isPinned) {
         String unpinned =
                 list(change.weights().keySet().stream().filter(change::changes).filter(isPinned.negate()));
-        if (!unpinned.isEmpty()) {
-            all.add(new Warning(
-                    "unpinned",
-                    "clients' binds would undo the new weights of " + unpinned + ". To keep them, add --pin to"
-                            + " 'ring set' or 'ring drain', or use 'Set and pin' on the ring's page"));
-        }
-        return all;
+        return unpinned.isEmpty()
+                ? List.of()
+                : List.of(new Warning(
+                        "unpinned",
+                        "clients' binds would undo the new weights of " + unpinned + ". To keep them, add --pin to"
+                                + " 'ring set' or 'ring drain', or use 'Set and pin' on the ring's page"));
     }
 
     private String list(Stream<D> destinations) {

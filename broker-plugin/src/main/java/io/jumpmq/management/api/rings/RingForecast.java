@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,7 +83,6 @@ public final class RingForecast<D> {
                 movedKeys,
                 paused.stream().limit(MAX_PAUSED_KEYS).toList(),
                 Math.max(0, paused.size() - MAX_PAUSED_KEYS) + held.pausedKeysOmitted(),
-                movedLongDelays(held.longDelays()),
                 order.ordered() ? longestWait(order.timeoutMillis()) : null,
                 keys.unansweredNodes(),
                 new RingWarnings<>(change, names).ofExchange(states, retiring, order.ordered()));
@@ -128,45 +127,18 @@ public final class RingForecast<D> {
         return moved;
     }
 
-    /**
-     * The {@link RingDelays} whose keys the change moves, so that they lose their order. One whose hash is unknown is listed
-     * as uncertain if its queue loses any keys. A retiring queue's are left out, because its retirement waits for them.
-     */
-    private List<Forecast.Delay> movedLongDelays(List<HeldKeys.Delay> delays) {
-        Map<String, D> losing = new HashMap<>();
-        awaited().forEach((queue, state) -> losing.put(state.name().destination(), queue));
-        List<Forecast.Delay> moved = new ArrayList<>();
-        for (HeldKeys.Delay delay : delays) {
-            D queue = losing.get(delay.queue());
-            OptionalLong hash = parse(delay.hash());
-            if (queue != null && (hash.isEmpty() || RingKey.mayLeave(hash, queue::equals, change))) {
-                moved.add(new Forecast.Delay(
-                        delay.queue(),
-                        delay.scope(),
-                        delay.key(),
-                        delay.hex(),
-                        delay.milliseconds(),
-                        hash.isPresent()));
-            }
-        }
-        return moved;
-    }
-
     /** The queues for which an ordered ring would wait. */
-    private Map<D, DestinationState> awaited() {
-        Map<D, DestinationState> awaited = new LinkedHashMap<>();
-        for (D one : RingWarnings.losing(change)) {
-            DestinationState state = states.get(one);
-            if (state != null && !state.name().isExchange() && !retiring.contains(one)) {
-                awaited.put(one, state);
-            }
-        }
-        return awaited;
+    private List<DestinationState> awaited() {
+        return RingWarnings.losing(change).stream()
+                .filter(one -> !retiring.contains(one))
+                .flatMap(one -> Stream.ofNullable(states.get(one)))
+                .filter(state -> !state.name().isExchange())
+                .toList();
     }
 
     /** Null if no key moves between queues. */
     private @Nullable Wait longestWait(long timeoutMillis) {
-        List<DestinationState> awaited = List.copyOf(awaited().values());
+        List<DestinationState> awaited = awaited();
         if (awaited.isEmpty()) {
             return null;
         }

@@ -18,7 +18,6 @@ import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
 import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.management.api.rings.document.HeldKeys;
-import io.jumpmq.management.api.rings.document.HeldKeys.Delay;
 import io.jumpmq.management.api.rings.document.HeldKeys.PausedKey;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -49,8 +48,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The paused keys of the queues behind a ring. When the ring moves a paused key, the pause stays in the old queue (it
  * is <i>left behind</i>), and the key's new queue delivers its messages. A change that would do that needs the caller's
- * consent, and the ring's document lists the pauses that were left behind. The same survey of the nodes gathers the
- * {@link RingDelays}, which need no consent in the HTTP API.
+ * consent, and the ring's document lists the pauses that were left behind.
  */
 public final class RingPauses {
 
@@ -64,27 +62,24 @@ public final class RingPauses {
      * What the nodes have reported. It has keys that the user {@linkplain #mayRead may not read}.
      *
      * @param keys the paused keys, starting with those left behind
-     * @param delays the long delays
      * @param failingOver the elastic queues that have not answered, although enough of their replicas are reachable
      */
-    record Survey(List<PausedKey> keys, List<Delay> delays, List<QueueRecord> failingOver) {}
+    record Survey(List<PausedKey> keys, List<QueueRecord> failingOver) {}
 
     /**
      * One node's answer. Nodes of different versions exchange it: add fields, and change none.
      *
      * @param answered the elastic queues whose paused keys it covers completely
      */
-    private record Report(List<PausedKey> pausedKeys, List<Delay> longDelays, List<String> answered) {}
+    private record Report(List<PausedKey> pausedKeys, List<String> answered) {}
 
     private final Node node;
     private final LeaderRequests leaders;
-    private final RingDelays delays;
     private final Function<Call, List<ScatterGather.Part>> parts;
 
     public RingPauses(Node node, ScatterGather gathering, LeaderRequests leaders) {
         this.node = node;
         this.leaders = leaders;
-        this.delays = new RingDelays(node, leaders);
         this.parts = gathering.each("paused keys of a ring", this::ownKeys);
     }
 
@@ -125,31 +120,27 @@ public final class RingPauses {
     /** Asks all reachable nodes. */
     Survey survey(Call call) {
         List<QueueRecord> elastic = elasticQueues(call.visibleVhost());
-        ExchangeRecord exchange = call.visibleVhost().exchange(exchangeOf(call));
-        if (elastic.isEmpty() && (exchange == null || exchange.ordering() == null)) {
-            return new Survey(List.of(), List.of(), List.of());
+        if (elastic.isEmpty()) {
+            return new Survey(List.of(), List.of());
         }
-        List<Delay> longDelays = new ArrayList<>();
         List<PausedKey> keys = new ArrayList<>();
         Set<String> answered = new HashSet<>();
         for (ScatterGather.Part part : parts.apply(call.withoutQuery().withoutBody())) {
             Report report = Json.recordOf(Listing.map(part.document()), Report.class);
             keys.addAll(report.pausedKeys);
-            longDelays.addAll(report.longDelays);
             answered.addAll(report.answered);
         }
         keys.sort(Comparator.comparing(key -> !key.leftBehind()));
         ReplicaHealth health = new ReplicaHealth(node);
         return new Survey(
                 keys,
-                longDelays,
                 elastic.stream()
                         .filter(queue -> !answered.contains(queue.name()))
                         .filter(health::canBeLed)
                         .toList());
     }
 
-    /** The fields of a ring's document that list its paused keys and its long delays. */
+    /** The fields of a ring's document that list its paused keys. */
     HeldKeys document(Call call) {
         Survey survey = survey(call);
         return new HeldKeys(
@@ -157,10 +148,7 @@ public final class RingPauses {
                         .limit(MAX_LISTED)
                         .map(key -> mayRead(call, key.queue()) ? key : key.hidden())
                         .toList(),
-                Math.max(0, survey.keys.size() - MAX_LISTED),
-                survey.delays.stream()
-                        .map(delay -> mayRead(call, delay.queue()) ? delay : delay.hidden())
-                        .toList());
+                Math.max(0, survey.keys.size() - MAX_LISTED));
     }
 
     /** Whether the user may read a queue's or an exchange's messages, of which their keys are a part. */
@@ -229,13 +217,12 @@ public final class RingPauses {
 
     /**
      * The paused keys of the queues that this node leads, if the ring routes them there or did so before one of its
-     * last changes, and the long delays of those queues.
+     * last changes.
      */
     private Answer ownKeys(Call call) {
         VirtualHost vhost = call.visibleVhost();
         ExchangeRecord exchange = vhost.exchange(exchangeOf(call));
         List<PausedKey> all = new ArrayList<>();
-        List<Delay> longDelays = new ArrayList<>();
         List<String> answered = new ArrayList<>();
         if (exchange != null && exchange.router() instanceof ConsistentHashRouter ring) {
             for (QueueRecord queue : vhost.queues()) {
@@ -244,9 +231,8 @@ public final class RingPauses {
                     answered.add(queue.name());
                 }
             }
-            longDelays.addAll(delays.own(exchange, ring));
         }
-        return Answer.of(JsonRecords.write(new Report(all, longDelays, answered)));
+        return Answer.of(JsonRecords.write(new Report(all, answered)));
     }
 
     /** Adds a queue's paused keys, and returns whether the queue has answered. */

@@ -284,8 +284,7 @@ public final class RingResources {
         RingChange<RingMember> change =
                 Rings.plan(vhost, call.at("exchange"), weights).change();
         Record preview = fields.truth(MinimalChange.FIELD, false)
-                ? MinimalPreview.of(
-                        call, change, status.document(call.withoutBody(), now), scaled -> preview(call, scaled))
+                ? MinimalPreview.of(call, change, scaled -> preview(call, scaled))
                 : preview(call, change);
         return Answer.of(JsonRecords.write(preview));
     }

@@ -155,7 +155,7 @@ final class RingStatus {
                         member -> Documents.name(member.destination()),
                         states(plain, change.weights().keySet()),
                         Set.of())
-                .of(keys, order.document(plain), new HeldKeys(survey.keys(), 0, survey.delays()));
+                .of(keys, order.document(plain), new HeldKeys(survey.keys(), 0));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
         return RingDocuments.change(
                 change,
@@ -184,9 +184,6 @@ final class RingStatus {
                         .map(key -> RingPauses.mayRead(call, key.queue()) ? key : key.hidden())
                         .toList(),
                 forecast.movedPausedKeysOmitted(),
-                forecast.movedLongDelays().stream()
-                        .map(delay -> RingPauses.mayRead(call, delay.queue()) ? delay : delay.hidden())
-                        .toList(),
                 forecast.longestWait(),
                 forecast.unansweredNodes(),
                 Stream.concat(forecast.warnings().stream(), further).toList());

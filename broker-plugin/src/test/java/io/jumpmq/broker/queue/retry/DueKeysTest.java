@@ -169,17 +169,6 @@ class DueKeysTest {
     }
 
     @Test
-    void theLatestTimeBeginsAnewOnceNoKeyIsLeft() {
-        packed.unpack(pack(a, 9_000));
-        assertThat(packed.latestDueMillis()).isEqualTo(Long.MIN_VALUE);
-
-        pack(a, 2_000);
-        pack(a, 1_000);
-
-        assertThat(packed.latestDueMillis()).isEqualTo(2_000);
-    }
-
-    @Test
     void aKeyIsFoundByItsText() {
         pack(a, 1_000);
         long id = pack(a, 1_000);

@@ -84,21 +84,6 @@ class KeyStateTest {
     }
 
     @Test
-    void aKeyIsParkedUntilBothItsDelayAndItsPauseHaveEnded() {
-        state.dueMillis = 7_000;
-        assertThat(state.parkedUntilMillis()).isEqualTo(7_000);
-
-        state.isPausedByOperator = true;
-        assertThat(state.parkedUntilMillis()).isEqualTo(QueueEntry.NEVER);
-
-        state.pausedUntilMillis = 6_000;
-        assertThat(state.parkedUntilMillis()).isEqualTo(7_000);
-
-        state.dueMillis = KeyState.AFTER_OUTAGE;
-        assertThat(state.parkedUntilMillis()).isEqualTo(6_000);
-    }
-
-    @Test
     void onlyTheBeginningOfALongKeyIsKept() {
         assertThat(new KeyState(1, new byte[100_000], 0).key()).hasSize(StuckKey.MAX_KEY_BYTES);
     }

@@ -16,7 +16,6 @@ public record Forecast(
         List<HotKey> movedHotKeys,
         List<PausedKey> movedPausedKeys,
         int movedPausedKeysOmitted,
-        List<Delay> movedLongDelays,
         @JsonProperty("wait") @Nullable Wait longestWait,
         List<String> unansweredNodes,
         List<Warning> warnings) {
@@ -44,17 +43,10 @@ public record Forecast(
         }
     }
 
-    /** One of the {@link HeldKeys#longDelays} whose keys may move, and then lose their order. */
-    public record Delay(
-            String queue,
-            String scope,
-            @Nullable String key,
-            @Nullable String hex,
-            @Nullable Long milliseconds,
-            boolean certain) {
-        public Delay hidden() {
-            return new Delay(queue, scope, KeyFields.HIDDEN, null, milliseconds, certain);
-        }
+    /** Always empty. Clients may still read this field of the HTTP API. */
+    @JsonProperty(value = "moved_long_delays", access = JsonProperty.Access.READ_ONLY)
+    public List<Object> movedLongDelays() {
+        return List.of();
     }
 
     /**

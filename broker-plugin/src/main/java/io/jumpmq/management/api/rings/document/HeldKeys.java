@@ -1,5 +1,6 @@
 package io.jumpmq.management.api.rings.document;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.jumpmq.management.api.common.KeyFields;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param pausedKeys those that were left behind come first
  */
-public record HeldKeys(List<PausedKey> pausedKeys, int pausedKeysOmitted, List<Delay> longDelays) {
+public record HeldKeys(List<PausedKey> pausedKeys, int pausedKeysOmitted) {
     /**
      * A key that an operator has paused in a queue.
      *
@@ -30,21 +31,9 @@ public record HeldKeys(List<PausedKey> pausedKeys, int pausedKeysOmitted, List<D
         }
     }
 
-    /**
-     * A delay that outlasts an ordered ring's wait.
-     *
-     * @param scope {@code key}, {@code tenant}, {@code queue} or {@code unlisted}
-     * @param milliseconds null if it lasts until an operator ends it
-     */
-    public record Delay(
-            String queue,
-            String scope,
-            @Nullable String key,
-            @Nullable String hex,
-            @Nullable String hash,
-            @Nullable Long milliseconds) {
-        public Delay hidden() {
-            return new Delay(queue, scope, KeyFields.HIDDEN, null, null, milliseconds);
-        }
+    /** Always empty. Clients may still read this field of the HTTP API. */
+    @JsonProperty(value = "long_delays", access = JsonProperty.Access.READ_ONLY)
+    public List<Object> longDelays() {
+        return List.of();
     }
 }

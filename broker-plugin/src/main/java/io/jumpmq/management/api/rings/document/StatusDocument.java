@@ -75,10 +75,6 @@ public record StatusDocument(
         public DestinationName name() {
             return state.name();
         }
-
-        public boolean hangs() {
-            return worstProblem != null && worstProblem.isHang();
-        }
     }
 
     /** A setting that has no effect on this exchange. Its {@code policy} is null if it is an argument. */

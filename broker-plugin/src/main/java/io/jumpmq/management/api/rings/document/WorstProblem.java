@@ -1,6 +1,5 @@
 package io.jumpmq.management.api.rings.document;
 
-import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import org.jspecify.annotations.Nullable;
 
@@ -14,10 +13,5 @@ public record WorstProblem(
         String kind, String severity, @Nullable String queue) {
     public boolean has(Severity other) {
         return severity.equals(other.text());
-    }
-
-    /** Whether a consumer hangs. One that holds a message and goes on with later ones does not count. */
-    public boolean isHang() {
-        return kind.equals(ProblemKind.HANGING.text()) && !has(Severity.INFO);
     }
 }
