@@ -3,14 +3,10 @@ package io.jumpmq.cluster;
 import static io.jumpmq.cluster.RingClient.RING;
 import static io.jumpmq.simulation.SimulatedNode.VHOST;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.jumpmq.broker.catalog.Catalog;
-import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.RingWait;
-import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.metrics.QueueEvent;
 import java.io.IOException;
 import java.util.Map;
@@ -165,22 +161,5 @@ class OrderedRingTest extends SimulatedRing {
         run(3_000);
         assertThat(publisher.mustWait()).isFalse();
         ack(consume("b"), "new");
-    }
-
-    @Test
-    void aQueueWithAThousandUnfinishedRingWaitsBlocksRingChangesButCanBeDeleted() throws IOException {
-        start(Map.of());
-        Catalog catalog = new Catalog(node.broker().catalog().exchangeTypes(), CatalogObserver.NONE);
-        catalog.applyAll(node.broker().catalog().snapshot());
-        for (int i = 0; i < 2_000; i++) {
-            catalog.applyAll(Decisions.decide(catalog, RingCatalogCommands.moveTo(QUEUES, i % 2 == 0 ? "b" : "a")));
-        }
-        assertThatThrownBy(() -> Decisions.decide(catalog, RingCatalogCommands.moveTo(QUEUES, "b")))
-                .hasMessageContaining("queue 'a' has not drained after 1000 earlier changes");
-        assertThat(Decisions.decide(
-                        catalog,
-                        new Command.DeleteQueue(
-                                VHOST, "a", node.vhost().queue("a").id())))
-                .contains(new Change.QueueDeleted(VHOST, "a"));
     }
 }

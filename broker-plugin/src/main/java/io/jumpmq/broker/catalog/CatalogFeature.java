@@ -95,7 +95,9 @@ public enum CatalogFeature {
     // Version 11: release 2.0.0.
 
     /** A message's correlation id and message id may be binary. Earlier nodes cannot decode such a message. */
-    BINARY_IDS(11, Start.KNOWN);
+    BINARY_IDS(11, Start.KNOWN),
+    /** A ring is {@linkplain RingOrdering ordered} unless a setting says otherwise, and an ordered ring refuses no change. */
+    DEFAULT_ORDER(11, Start.RAISED);
 
     /**
      * When a feature begins to apply. The two differ in a cluster that an earlier release founded at version 1, until its second

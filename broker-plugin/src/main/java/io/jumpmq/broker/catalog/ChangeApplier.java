@@ -37,7 +37,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean exchangeDeclared(Change.ExchangeDeclared declared) {
         VirtualHost vhost = vhost(declared.vhost(), declared);
-        ExchangeRecord exchange = new ExchangeRecord(declared, types.router(declared), types.delays(declared.type()));
+        ExchangeRecord exchange =
+                new ExchangeRecord(declared, types.router(declared), types.delays(declared.type()), catalog.cluster());
         QueueRecord holding = vhost.queue(HoldingNames.nameFor(declared.name()));
         if (holding != null && holding.isHolding()) {
             exchange.holdIn(holding);
@@ -56,7 +57,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
                     false,
                     FieldTable.EMPTY,
                     Incarnation.UNKNOWN);
-            vhost.deliveryExchange = new ExchangeRecord(delivery, types.router(delivery), false);
+            vhost.deliveryExchange = new ExchangeRecord(delivery, types.router(delivery), false, catalog.cluster());
         }
         return true;
     }
@@ -458,7 +459,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     @Override
     public Boolean catalogVersionRaised(Change.CatalogVersionRaised raised) {
         catalog.cluster().raise(raised.version());
-        return false;
+        return true; // The version decides whether a route through a ring without settings is ordered.
     }
 
     @Override

@@ -30,6 +30,7 @@ public final class ExchangeRecord implements Destination {
             .toList();
 
     private volatile Change.ExchangeDeclared declared;
+    private final ClusterRecord cluster;
     private final Router router;
     private final boolean isDelayed;
     private final String routingType;
@@ -57,7 +58,8 @@ public final class ExchangeRecord implements Destination {
     /** The steps that all policies take to match its name; see {@link PolicyCost}. Only the catalog's loop uses it. */
     long policySteps;
 
-    ExchangeRecord(Change.ExchangeDeclared declared, Router router, boolean isDelayed) {
+    ExchangeRecord(Change.ExchangeDeclared declared, Router router, boolean isDelayed, ClusterRecord cluster) {
+        this.cluster = cluster;
         this.isDelayed = isDelayed;
         this.routingType = isDelayed ? DelayedExchange.routingType(declared) : declared.type();
         this.declared = declared;
@@ -228,7 +230,8 @@ public final class ExchangeRecord implements Destination {
 
     /** The ordering settings of an ordered ring; null for any other exchange. */
     public @Nullable RingOrdering ordering() {
-        return ordering;
+        RingOrdering own = ordering;
+        return own == null || own.isRequested() || cluster.has(CatalogFeature.DEFAULT_ORDER) ? own : null;
     }
 
     /**

@@ -23,7 +23,9 @@ public record LostOrder(long ringEpoch, long queueId, String queue, Cause cause,
         /** An operator moved messages out of the queue while other queues waited for them. */
         MOVED,
         /** The queue's retirement ended before its backlog had moved. */
-        INTERRUPTED;
+        INTERRUPTED,
+        /** The wait would have exceeded a limit, such as that of a queue's unfinished waits. */
+        LIMIT;
 
         boolean isTimeout() {
             return this == STALLED || this == UNREACHABLE || this == CHAIN;

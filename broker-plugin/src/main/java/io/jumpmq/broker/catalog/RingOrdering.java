@@ -1,23 +1,41 @@
 package io.jumpmq.broker.catalog;
 
 import io.jumpmq.value.FieldTable;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a ring whose changes keep each key in order.
  *
- * @param timeoutMillis a {@link RingWait} ends when it has made no progress for this long; 0: never
+ * @param isRequested whether the ring has {@code x-ordered=true} or that policy. Otherwise it is ordered only by default
+ * @param explicitTimeoutMillis the value of {@code x-ordered-timeout} or of that policy key; empty if the ring has neither
  */
-public record RingOrdering(long timeoutMillis) {
-    public static final RingOrdering DEFAULT = new RingOrdering(30_000);
+public record RingOrdering(boolean isRequested, OptionalLong explicitTimeoutMillis) {
+    /** The ordering of a ring without settings. */
+    public static final RingOrdering DEFAULT = new RingOrdering(false, OptionalLong.empty());
+
+    private static final long DEFAULT_TIMEOUT_MILLIS = 30_000;
 
     /** Null if the ring is not ordered. */
-    public static @Nullable RingOrdering of(FieldTable arguments, EffectivePolicy policy) {
-        if (!Boolean.TRUE.equals(RingSettings.setting(RingSettings.ORDERED, arguments, policy))) {
+    static @Nullable RingOrdering of(FieldTable arguments, EffectivePolicy policy) {
+        Object ordered = RingSettings.setting(RingSettings.ORDERED, arguments, policy);
+        if (!Boolean.TRUE.equals(ordered)) {
             return null;
         }
-        return RingSettings.setting(RingSettings.TIMEOUT, arguments, policy) instanceof Long millis
-                ? new RingOrdering(millis)
-                : DEFAULT;
+        return new RingOrdering(
+                Boolean.TRUE.equals(ordered),
+                RingSettings.setting(RingSettings.TIMEOUT, arguments, policy) instanceof Long millis
+                        ? OptionalLong.of(millis)
+                        : OptionalLong.empty());
+    }
+
+    /** Whether the application has asked for the order of this queue's keys, by a setting of the ring or of the queue. */
+    public boolean isRequestedFor(QueueRecord queue) {
+        return isRequested || queue.isElastic() || queue.settings().singleActiveConsumer();
+    }
+
+    /** How long a {@link RingWait} that can time out may make no progress; 0 for no limit. */
+    public long timeoutMillis() {
+        return explicitTimeoutMillis.orElse(DEFAULT_TIMEOUT_MILLIS);
     }
 }

@@ -148,9 +148,19 @@ public final class VirtualHost {
         return ringWeights;
     }
 
-    /** Whether a queue is on an ordered ring, or has yet to settle its messages from before a change of one. */
+    /**
+     * Whether the application has {@linkplain RingOrdering#isRequestedFor asked for the order} of a queue's keys, on a ring that the
+     * queue is bound to or that still waits for it.
+     */
     public boolean hasOrderedKeys(QueueRecord queue) {
-        return !ringWaits.ofQueue(queue.id()).isEmpty() || isOnRing(queue, exchange -> exchange.ordering() != null);
+        Predicate<ExchangeRecord> keepsOrder = exchange -> {
+            RingOrdering ordering = exchange.ordering();
+            return ordering != null && ordering.isRequestedFor(queue);
+        };
+        return isOnRing(queue, keepsOrder)
+                || ringWaits.ofQueue(queue.id()).stream()
+                        .flatMap(ringWait -> Stream.ofNullable(exchange(ringWait.exchange())))
+                        .anyMatch(keepsOrder);
     }
 
     /**

@@ -97,6 +97,7 @@ final class OrderReport {
             case "deleted" -> queue + " was deleted with unacknowledged deliveries";
             case "moved" -> "an operator moved messages out of " + queue + " during the wait";
             case "interrupted" -> "the retirement of " + queue + " ended before its backlog had moved";
+            case "limit" -> wait + " ended at a limit";
             case "unreachable" -> wait + " timed out while it was unreachable";
             case "chain" -> wait + " timed out with an earlier wait";
             default -> wait + " timed out without progress";

@@ -2,7 +2,6 @@ package io.jumpmq.management.definitions;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Command;
-import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.StaleEpochException;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.catalog.log.CatalogActor;
@@ -17,9 +16,9 @@ import java.util.concurrent.CompletionException;
 /** Runs the catalog commands of an import's elements, in an order that the catalog accepts. */
 final class ImportCommands {
     /**
-     * The stages of an import, in the order in which their commands run. Limits and policies do not affect objects that
-     * exist already, so an export can contain objects that its own limits or policies would refuse. The import
-     * therefore creates such objects before it sets the limit or policy.
+     * The stages of an import, in the order in which their commands run. A limit does not affect objects that exist
+     * already, so an export can contain objects that its own limits would refuse. The import therefore creates such
+     * objects before it sets the limit.
      */
     private enum Stage {
         /**
@@ -30,8 +29,6 @@ final class ImportCommands {
         EXCHANGES,
         /** The checks that the rings have not changed since the import has read them. */
         EPOCHS,
-        /** The exchange-to-exchange bindings that one of the file's policies would forbid. */
-        NESTING,
         /** Policies, then queues, whose placement depends on policies, and then bindings and rings. */
         TOPOLOGY,
         /** The limits of virtual hosts, unless they raise {@code max-queues}. */
@@ -45,18 +42,11 @@ final class ImportCommands {
     private final Catalog catalog;
     private final List<Step> steps = new ArrayList<>();
 
-    /** The file's policies that make rings ordered. */
-    private final List<Command.SetPolicy> ordering = new ArrayList<>();
-
     /** The commands of a stage run in the order of their elements. */
     ImportCommands(Catalog catalog, List<ImportElement> elements) {
         this.catalog = catalog;
         for (ImportElement element : elements) {
             for (Command command : element.commands()) {
-                if (command instanceof Command.SetPolicy set
-                        && Boolean.TRUE.equals(set.policy().definition().get("ordered"))) {
-                    ordering.add(set);
-                }
                 steps.add(new Step(stageOf(element, command), element, command));
             }
         }
@@ -76,22 +66,8 @@ final class ImportCommands {
             return Stage.EXCHANGES;
         } else if (command instanceof Command.SetWeights) {
             return Stage.EPOCHS;
-        } else if (element.definition() instanceof Command.Bind bind && isForbiddenByOrdering(bind)) {
-            return Stage.NESTING;
         }
         return element.section().isInVhost() ? Stage.TOPOLOGY : Stage.ACCESS;
-    }
-
-    /**
-     * Whether this is an exchange-to-exchange binding from an exchange that one of the file's policies may make an
-     * ordered ring. An ordered ring refuses such a binding, so it is created before the policies. All other bindings
-     * keep the file's order, because that order determines a ring's buckets if the file does not list them.
-     */
-    private boolean isForbiddenByOrdering(Command.Bind bind) {
-        return bind.kind() == DestinationKind.EXCHANGE
-                && ordering.stream()
-                        .anyMatch(set -> set.vhost().equals(bind.vhost())
-                                && set.policy().pattern().fits(bind.source()));
     }
 
     /**

@@ -46,6 +46,7 @@ const CAUSES = {
     deleted: queue => `${queue} was deleted with unacknowledged deliveries`,
     moved: queue => `an operator moved messages out of ${queue} during the wait`,
     interrupted: queue => `the retirement of ${queue} ended before its backlog had moved`,
+    limit: queue => `the wait for ${queue} ended at a limit`,
 };
 
 /** Marks a change of the history after which the ring gave up order. */

@@ -4,6 +4,7 @@ import static io.jumpmq.broker.catalog.CatalogUnderTest.CONNECTION;
 import static io.jumpmq.broker.catalog.CatalogUnderTest.V;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.node.NodeId;
@@ -17,6 +18,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The arguments and policy keys of ordered rings. */
 class RingOrderingTest {
@@ -46,7 +48,7 @@ class RingOrderingTest {
         declare(Map.of("x-ordered", true, "x-ordered-timeout", 0));
         declare(Map.of());
 
-        assertThat(ring.ordering()).isEqualTo(new RingOrdering(0));
+        assertThat(ring.ordering()).isEqualTo(new RingOrdering(true, OptionalLong.of(0)));
         assertThat(IgnoredSettings.of(ring)).isEmpty();
         assertThatThrownBy(() -> declare(Map.of("x-ordered", false)))
                 .hasMessageContaining("inequivalent arg 'x-ordered'");
@@ -66,7 +68,7 @@ class RingOrderingTest {
         catalog.run(policy(Map.of("ordered", "true", "ordered-timeout", 0), false));
         catalog.run(policy(Map.of("ordered-timeout", "5000"), true));
 
-        assertThat(ring.ordering()).isEqualTo(new RingOrdering(5_000));
+        assertThat(ring.ordering()).isEqualTo(new RingOrdering(true, OptionalLong.of(5_000)));
         assertThat(IgnoredSettings.of(ring)).isEmpty();
         assertThat(IgnoredSettings.of(catalog.vhost().requireExchange("amq.direct"))
                         .toString())
@@ -100,27 +102,92 @@ class RingOrderingTest {
     }
 
     private void foundClusterAndAdmitOlderNode() {
-        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
-                .forEach(catalog.catalog::apply);
-        catalog.run(new Command.AdmitMember(
-                new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), CatalogFeature.ORDERED_RINGS.version() - 1));
+        foundClusterAndAdmit(CatalogFeature.ORDERED_RINGS.version() - 1);
     }
 
-    @Test
-    void bindingAnExchangeToAnOrderedRingIsRefusedAndAnExistingBindingIsReported() {
-        ExchangeRecord ring = declare(Map.of());
-        catalog.run(bindExchange("amq.fanout"));
-        catalog.run(policy(Map.of("ordered", true), false));
-        var weights = List.of(new Command.Weight(DestinationKind.EXCHANGE, "amq.direct", 1));
+    private void foundClusterAndAdmit(int catalogVersion) {
+        OldClusters.founding(new UUID(1, 1), new Member(TestIds.NODE.node(), "n1", "one", 1, "new"))
+                .forEach(catalog.catalog::apply);
+        admitSecondNode(catalogVersion);
+    }
 
-        assertThat(IgnoredSettings.of(ring).toString()).contains("bind only queues");
-        for (Command command : List.of(
+    private void admitSecondNode(int catalogVersion) {
+        catalog.run(new Command.AdmitMember(new Member(NodeId.of(9, 9), "n2", "two", 1, "old"), catalogVersion));
+    }
+
+    /** A bind, a change of weights and a restored ring that each add an exchange to the ring. */
+    static List<Command> additionsOfAnExchange() {
+        var weights = List.of(new Command.Weight(DestinationKind.EXCHANGE, "amq.direct", 1));
+        return List.of(
                 bindExchange("amq.direct"),
                 new Command.SetWeights(V, "x", weights, OptionalLong.empty()),
                 new Command.RestoreRing(
-                        V, "x", new Command.RingArray(HashAlgorithm.JUMP, 9, weights), OptionalLong.empty()))) {
-            assertThatThrownBy(() -> catalog.run(command))
-                    .hasMessageContaining("cannot bind exchange 'amq.direct' to ordered exchange 'x'");
+                        V, "x", new Command.RingArray(HashAlgorithm.JUMP, 9, weights), OptionalLong.empty()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("additionsOfAnExchange")
+    void anExchangeMayJoinAnOrderedRingAndTheRequestForOrderIsReported(Command addition) {
+        ExchangeRecord ring = declare(Map.of("x-ordered", true));
+
+        catalog.run(addition);
+
+        assertThat(ring.bindings).hasSize(1);
+        assertThat(IgnoredSettings.of(ring).toString()).contains("bind only queues");
+    }
+
+    @ParameterizedTest
+    @MethodSource("additionsOfAnExchange")
+    void anExchangeIsRefusedAsBeforeUntilAllNodesAreUpgraded(Command addition) {
+        foundClusterAndAdmit(ClusterRecord.OLDEST_PEER);
+        declare(Map.of("x-ordered", true));
+
+        assertThatThrownBy(() -> catalog.run(addition))
+                .hasMessageContaining("cannot bind exchange 'amq.direct' to ordered exchange 'x'");
+    }
+
+    @Test
+    void theChangeAfterAThousandUnfinishedOnesEndsTheOldestWait() {
+        declare(Map.of("x-ordered", true));
+
+        swapKeys(2_000);
+        RingWaits waits = catalog.vhost().ringWaits();
+        RingWait oldest = waits.all().get(0);
+        assertThat(waits.lostOrders("x")).isEmpty();
+        catalog.run(giveAllKeysTo("b", "a"));
+
+        assertThat(waits.all()).hasSize(2_000).doesNotContain(oldest);
+        assertThat(waits.lostOrders("x"))
+                .extracting(LostOrder::ringEpoch, LostOrder::queue, LostOrder::cause)
+                .containsExactly(tuple(oldest.ringEpoch(), "a", LostOrder.Cause.LIMIT));
+    }
+
+    @Test
+    void thatChangeIsRefusedAsBeforeUntilAllNodesAreUpgraded() {
+        foundClusterAndAdmit(ClusterRecord.OLDEST_PEER);
+        declare(Map.of("x-ordered", true));
+
+        swapKeys(2_000);
+
+        assertThatThrownBy(() -> catalog.run(giveAllKeysTo("b", "a")))
+                .hasMessageContaining("queue 'a' has not drained after 1000 earlier changes");
+        assertThat(catalog.run(new Command.DeleteQueue(
+                        V, "a", catalog.vhost().requireQueue("a").id())))
+                .contains(new Change.QueueDeleted(V, "a"));
+    }
+
+    /** Gives all keys to the new queue {@code a}, and then moves them to {@code b} and back, for this many changes. */
+    private void swapKeys(int changes) {
+        List.of("a", "b").forEach(name -> catalog.queue(name, Map.of()));
+        for (int i = 0; i <= changes; i++) {
+            catalog.run(i % 2 == 0 ? giveAllKeysTo("a", "b") : giveAllKeysTo("b", "a"));
         }
+    }
+
+    private static Command giveAllKeysTo(String gaining, String losing) {
+        List<Command.Weight> weights = List.of(
+                new Command.Weight(DestinationKind.QUEUE, gaining, 1),
+                new Command.Weight(DestinationKind.QUEUE, losing, 0));
+        return new Command.SetWeights(V, "x", weights, OptionalLong.empty());
     }
 }

@@ -21,8 +21,8 @@ class ExportImportTest {
     }
 
     /**
-     * Returns an export whose objects could not be created under its own policy and limit. A ring with an exchange
-     * among its destinations was made ordered afterwards, and the queue limit was set below the number of queues.
+     * Returns an export whose objects could not be created under its own limit, which was set below the number of
+     * queues. A ring with an exchange among its destinations has a policy that asks for order.
      */
     private static String restrictedAfterwards() {
         try (JumpMq broker = start()) {
@@ -40,7 +40,7 @@ class ExportImportTest {
     }
 
     @Test
-    void objectsThatAPolicyOrLimitWouldNowRefuseAreImported() {
+    void objectsThatALimitWouldNowRefuseAreImported() {
         String export = restrictedAfterwards();
         try (JumpMq broker = start()) {
             Api api = Api.of(broker);

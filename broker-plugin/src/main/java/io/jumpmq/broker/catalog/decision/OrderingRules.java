@@ -5,8 +5,6 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.Inequivalence;
 import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.RingSettings;
-import io.jumpmq.broker.exchange.RingMember;
-import io.jumpmq.ring.RingChange;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
@@ -40,19 +38,6 @@ final class OrderingRules {
                 Inequivalence.require(arguments, existing.arguments(), List.of(name), existing);
             }
         }
-    }
-
-    /**
-     * Refuses to bind an exchange to an ordered ring. Exchanges that were bound before a policy made the ring ordered
-     * may stay.
-     */
-    static void requireOnlyQueuesJoin(ExchangeRecord ring, RingChange<RingMember> change) {
-        change.weights().forEach((member, weight) -> {
-            if (weight.before() == 0 && !member.destination().isQueue()) {
-                throw refused("cannot bind exchange '" + member.destination().name() + "' to ordered " + ring
-                        + ": only a queue can tell when its older messages are settled; bind queues instead");
-            }
-        });
     }
 
     private static AmqpException refused(String reason) {

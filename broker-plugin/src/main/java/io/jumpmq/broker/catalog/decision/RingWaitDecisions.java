@@ -6,16 +6,16 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.LostOrder.Cause;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingDraft;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.catalog.upgrade.OldRingRefusals;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.ring.Movement;
 import io.jumpmq.ring.RingChange;
-import io.jumpmq.value.AmqpException;
-import io.jumpmq.value.ReplyCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -35,14 +35,12 @@ import org.jspecify.annotations.Nullable;
  * changes.
  */
 final class RingWaitDecisions {
-    /**
-     * While a queue has this many unfinished ring waits, its ordered rings refuse any change that takes more keys from
-     * it, unless the change is a removal.
-     */
-    static final int MAX_DRAINS_PER_QUEUE = 1_000;
+    /** The most unfinished waits of one queue. A further change that takes keys from it ends its oldest wait early. */
+    static final int MAX_WAITS_PER_QUEUE = 1_000;
 
     private record Losing(long id, String name) {}
 
+    private final ClusterRecord cluster;
     private final VirtualHost vhost;
     private final RingWaits ringWaits;
     private final Map<String, RingDraft> rings = new TreeMap<>();
@@ -75,7 +73,8 @@ final class RingWaitDecisions {
     private final List<RingWait> begun = new ArrayList<>();
     private final Map<QueueRecord, Long> epochs = new LinkedHashMap<>();
 
-    private RingWaitDecisions(VirtualHost vhost) {
+    private RingWaitDecisions(ClusterRecord cluster, VirtualHost vhost) {
+        this.cluster = cluster;
         this.vhost = vhost;
         this.ringWaits = vhost.ringWaits();
     }
@@ -86,13 +85,13 @@ final class RingWaitDecisions {
             return changes;
         }
         Map<String, RingWaitDecisions> byVhost = new TreeMap<>();
-        Function<String, RingWaitDecisions> in =
-                vhost -> byVhost.computeIfAbsent(vhost, name -> new RingWaitDecisions(catalog.requireVhost(name)));
+        Function<String, RingWaitDecisions> in = vhost -> byVhost.computeIfAbsent(
+                vhost, name -> new RingWaitDecisions(catalog.cluster(), catalog.requireVhost(name)));
         for (Change change : changes) {
             if (change instanceof Change.OfRing ofRing) {
                 in.apply(ofRing.vhost()).draft(ofRing);
             } else if (change instanceof Change.ExchangeDeleted exchange) {
-                in.apply(exchange.vhost()).deleteRing(exchange.name(), catalog.cluster());
+                in.apply(exchange.vhost()).deleteRing(exchange.name());
             } else if (change instanceof Change.QueueDeleted queue) {
                 in.apply(queue.vhost()).delete(queue.name());
             } else if (change instanceof Change.RetirementSet set) {
@@ -108,9 +107,8 @@ final class RingWaitDecisions {
             }
         }
         boolean isRemoval = changes.stream().allMatch(Change.Shrinking.class::isInstance);
-        boolean mayGroup = catalog.cluster().has(CatalogFeature.BOUNDED_WAITS);
         List<Change> all = new ArrayList<>(changes);
-        byVhost.values().forEach(decisions -> decisions.addTo(all, isRemoval, mayGroup));
+        byVhost.values().forEach(decisions -> decisions.addTo(all, isRemoval));
         return all;
     }
 
@@ -128,7 +126,7 @@ final class RingWaitDecisions {
         }
     }
 
-    private void deleteRing(String exchange, ClusterRecord cluster) {
+    private void deleteRing(String exchange) {
         rings.remove(exchange);
         if (cluster.has(CatalogFeature.LASTING_RETIREMENTS)) {
             outlasting.addAll(ringWaits.of(exchange));
@@ -152,15 +150,17 @@ final class RingWaitDecisions {
         deleted.add(vhost.requireQueue(queue).id());
     }
 
-    private void addTo(List<Change> changes, boolean isRemoval, boolean mayGroup) {
+    private void addTo(List<Change> changes, boolean isRemoval) {
         long epoch = rings.isEmpty() ? 0 : ringWaits.lastEpoch();
         for (Map.Entry<String, RingDraft> ring : rings.entrySet()) {
             begin(ring.getKey(), ring.getValue().change(), ++epoch);
         }
-        if (!isRemoval) {
-            begun.forEach(this::requireWithinLimit);
+        if (cluster.has(CatalogFeature.DEFAULT_ORDER)) {
+            endThoseOverLimit(changes);
+        } else if (!isRemoval) {
+            begun.forEach(ringWait -> OldRingRefusals.requireWithinLimit(vhost, ringWait));
         }
-        if (mayGroup && rings.size() == 1) {
+        if (cluster.has(CatalogFeature.BOUNDED_WAITS) && rings.size() == 1) {
             addGrouped(changes);
         } else {
             begun.forEach(ringWait -> changes.add(new Change.WaitBegun(vhost.name(), ringWait)));
@@ -201,7 +201,9 @@ final class RingWaitDecisions {
     }
 
     private void begin(String exchange, RingChange<RingMember> change, long epoch) {
-        OrderingRules.requireOnlyQueuesJoin(vhost.requireExchange(exchange), change);
+        if (!cluster.has(CatalogFeature.DEFAULT_ORDER)) {
+            OldRingRefusals.requireOnlyQueuesJoin(vhost.requireExchange(exchange), change);
+        }
         Map<Losing, Set<Long>> moves = new TreeMap<>(Comparator.comparingLong(Losing::id));
         for (Movement.Flow<RingMember> flow : change.movement().flows()) {
             QueueRecord to = queueOf(flow.to());
@@ -250,15 +252,18 @@ final class RingWaitDecisions {
         return queue != null && queue.id() == id && !deleted.contains(id);
     }
 
-    private void requireWithinLimit(RingWait ringWait) {
-        if (ringWaits.ofQueue(ringWait.queueId()).size() >= MAX_DRAINS_PER_QUEUE) {
-            throw new AmqpException(
-                    ReplyCode.PRECONDITION_FAILED,
-                    "cannot change ordered " + vhost.requireExchange(ringWait.exchange()) + ": queue '"
-                            + ringWait.queue()
-                            + "' has not drained after " + MAX_DRAINS_PER_QUEUE
-                            + " earlier changes; start its consumers, or run 'jumpmq ring release'");
-        }
+    /** Ends the oldest waits of the queues that would exceed {@link #MAX_WAITS_PER_QUEUE}, and records the loss of order. */
+    private void endThoseOverLimit(List<Change> changes) {
+        Map<Long, Integer> added = new TreeMap<>();
+        begun.forEach(ringWait -> added.merge(ringWait.queueId(), 1, Integer::sum));
+        Map<RingWait, Cause> excess = new LinkedHashMap<>();
+        added.forEach((id, count) -> ringWaits.ofQueue(id).stream()
+                .limit(Math.max(0, ringWaits.ofQueue(id).size() + count - MAX_WAITS_PER_QUEUE))
+                .filter(ringWait -> !hasEnded(ringWait))
+                .forEach(ringWait -> excess.put(ringWait, Cause.LIMIT)));
+        List<Change> endings = RingWaitEndings.giveUp(vhost, excess);
+        ended.addAll(endings);
+        changes.addAll(endings);
     }
 
     /**

@@ -67,7 +67,7 @@ final class RingWaitEndings {
      * Returns the changes that abandon these waits: one {@link LostOrder} for each ring change that began them,
      * followed by the end of each wait.
      */
-    private static List<Change> giveUp(VirtualHost vhost, Map<RingWait, Cause> causes) {
+    static List<Change> giveUp(VirtualHost vhost, Map<RingWait, Cause> causes) {
         List<Change> changes = new ArrayList<>();
         Set<Long> epochs = new HashSet<>();
         causes.forEach((ringWait, cause) -> {
