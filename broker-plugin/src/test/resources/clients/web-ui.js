@@ -538,12 +538,14 @@ const scenarios = {
     }
     form = await choose(page, 'Move messages to another exchange');
     await form.getByLabel('To exchange').fill('sorting');
-    await form.getByRole('button', {name: 'Move'}).click();
+    await press(form, 'Move…');
+    await destroy(page.getByRole('dialog'), 'Move');
     await page.getByText('2 messages moved to sorting; stopped at the next one:').waitFor();
     await form.getByLabel('To exchange').fill('amq.default');
     await form.getByLabel('With routing key').fill('archive');
     await form.getByLabel('Messages').fill('1');
-    await form.getByRole('button', {name: 'Move'}).click();
+    await press(form, 'Move…');
+    await destroy(page.getByRole('dialog'), 'Move');
     await page.getByText('1 message moved to amq.default.').waitFor();
     const count = async queue => (await api('GET', ['queues', '/', queue])).messages;
     await eventually(async () => assert.deepStrictEqual([await count('letters'), await count('archive')], [1, 3]));
@@ -1904,7 +1906,8 @@ const scenarios = {
 
     await api('PUT', ['vhost-limits', '/', 'max-queues'], {value: 9});
     await window.visit('limits');
-    await destroy(page.locator('tr', {hasText: 'max-queues'}), 'Remove');
+    await destroy(page.locator('tr', {hasText: 'max-queues'}), 'Remove…');
+    await destroy(page.getByRole('dialog'), 'Remove');
     form = await unfold(page, 'Set a user limit');
     await form.getByLabel('User').fill('guest');
     await form.getByLabel('Value').fill('7');

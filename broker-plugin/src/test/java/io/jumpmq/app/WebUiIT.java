@@ -31,58 +31,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the web pages in a real Chromium, each scenario against its own broker. A scenario fails if the browser's
- * console shows an error or warning, or a request goes to another host. Screenshots are saved in {@code
- * target/screenshots}.
- *
- * <p>The tests need Node.js, playwright-core and Chromium. Without them they are skipped, or fail with {@code
- * -Dclients.required=true}.
- */
+/** Tests the web pages in a real {@link Browser}, each scenario against its own broker. */
 @Tag("slow")
 class WebUiIT {
 
-    private static final long PATIENCE_SECONDS = 600;
-    private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
-    private static final Path MODULES = Path.of(System.getProperty("clients.node.modules", "target/node_modules"))
-            .toAbsolutePath();
-    private static final Path PROGRAMS = Path.of("src", "test", "resources", "clients");
     private static final Path SCRIPTS = Path.of("src/main/resources/io/jumpmq/management/ui");
-    private static final Path SCREENSHOTS = Path.of("target", "screenshots").toAbsolutePath();
 
     @TempDir
     private Path folder = Path.of("");
 
-    /** Skips the test if its tools are missing, or fails it if clients are required. */
     @BeforeEach
     void need() throws Exception {
-        boolean there = Files.isExecutable(CHROMIUM)
-                && Files.isDirectory(MODULES.resolve("playwright-core"))
-                && node("--version") == 0;
-        assumeTrue(
-                Installed.has("Node.js, " + CHROMIUM + ", and playwright-core into " + MODULES, there),
-                "not installed: Node.js, Chromium or playwright-core");
-    }
-
-    /** Runs Node.js, and returns its exit code, or -1 if it cannot start or times out. */
-    private int node(String... arguments) throws InterruptedException {
-        List<String> command = new ArrayList<>(List.of("node"));
-        command.addAll(List.of(arguments));
-        try {
-            ProcessBuilder builder =
-                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output().toFile());
-            builder.environment().put("NODE_PATH", MODULES.toString());
-            Process process = builder.start();
-            boolean ended = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            process.destroyForcibly();
-            return ended ? process.exitValue() : -1;
-        } catch (IOException e) {
-            return -1;
-        }
-    }
-
-    private Path output() {
-        return folder.resolve("output.txt");
+        Browser.assumeInstalled(folder);
     }
 
     private void play(String scenario) throws Exception {
@@ -92,15 +52,7 @@ class WebUiIT {
     }
 
     private void play(String scenario, JumpMq broker) throws Exception {
-        play("web-ui.js", scenario, broker);
-    }
-
-    private void play(String program, String scenario, JumpMq broker) throws Exception {
-        String pages = "http://127.0.0.1:" + broker.managementPort() + "/";
-        int exit = node(PROGRAMS.resolve(program).toString(), scenario, pages, SCREENSHOTS.toString());
-        String text = Files.readString(output());
-        assertThat(exit).as(text).isZero();
-        assertThat(text).contains(scenario + " works");
+        Browser.play("web-ui.js", scenario, broker, folder);
     }
 
     @Test

@@ -1,11 +1,12 @@
 // Bindings, as the pages of queues and of exchanges show them.
 
-import { confirmByName } from "./dialogs.js";
+import { dangerButton } from "./dialogs.js";
 import { h } from "./dom.js";
 import { choice, field, form, textInput } from "./forms.js";
+import { acceptsUnbind } from "./harm.js";
 import { ignoredNotes } from "./ignored.js";
 import { argumentsEditor } from "./arguments.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { pairs, table } from "./parts.js";
 import { exchangeHref, href } from "./routes.js";
 
@@ -20,26 +21,11 @@ function link(vhost, type, name) {
 }
 
 async function unbind(view, binding) {
-    const sure = await confirmByName({
-        title: "Unbind?",
-        text: "Messages will no longer be routed through this binding.",
-        name: binding.destination,
-        button: "Unbind",
-    });
-    if (sure) {
-        await attempt(async () => {
-            await view.send("DELETE", [
-                "bindings",
-                binding.vhost,
-                "e",
-                binding.source,
-                short(binding.destination_type),
-                binding.destination,
-                binding.properties_key,
-            ]);
-            notice("Binding removed.");
-            await view.refresh();
-        });
+    if (await acceptsUnbind(view, binding)) {
+        const { vhost, source, destination_type, destination, properties_key } = binding;
+        await view.send("DELETE", ["bindings", vhost, "e", source, short(destination_type), destination, properties_key]);
+        notice("Binding removed.");
+        await view.refresh();
     }
 }
 
@@ -57,11 +43,7 @@ export function bindingsTable(view, { caption, side, bindings, weights = false }
             { title: "Type", minor: true, cell: b => (side === "source" ? "exchange" : b.destination_type) },
             { title: weights ? "Weight" : "Routing key", cell: b => h("code", null, b.routing_key) },
             { title: "Arguments", minor: true, cell: b => [pairs(b.arguments), ignoredNotes(b)] },
-            {
-                title: "Actions",
-                cell: b =>
-                    b.source !== "" && h("button", { type: "button", class: "danger", onclick: () => unbind(view, b) }, "Unbind…"),
-            },
+            { title: "Actions", cell: b => b.source !== "" && dangerButton("Unbind…", () => unbind(view, b)) },
         ],
     });
 }

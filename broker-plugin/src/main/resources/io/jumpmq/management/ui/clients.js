@@ -1,12 +1,13 @@
 // Connections, channels and consumers: who is there.
 
 import { figures } from "./columns.js";
-import { confirmByName } from "./dialogs.js";
+import { dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { byteRate, bytes, count, dateTime, duration, rate } from "./format.js";
+import { acceptsClose } from "./harm.js";
 import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { badge, badges, card, facts, pairs, table, unbroken } from "./parts.js";
 import { href } from "./routes.js";
 import { CHANNEL_RATES, chartsCard, DATA_RATES } from "./traffic.js";
@@ -120,18 +121,10 @@ export function connectionPage(view) {
     const channels = h("div");
     const charts = chartsCard(view, DATA_RATES);
     const close = async () => {
-        const sure = await confirmByName({
-            title: "Close this connection?",
-            text: "Its unacknowledged messages will be requeued. Most clients reconnect automatically.",
-            name,
-            button: "Close the connection",
-        });
-        if (sure) {
-            await attempt(async () => {
-                await view.deleteShown(["connections", name], { headers: { "x-reason": "Closed via management UI" } });
-                notice(`Connection ${name} closed.`);
-                location.hash = href("connections");
-            });
+        if (await acceptsClose(view, name)) {
+            await view.deleteShown(["connections", name], { headers: { "x-reason": "Closed via management UI" } });
+            notice(`Connection ${name} closed.`);
+            location.hash = href("connections");
         }
     };
     view.title(name);
@@ -139,7 +132,7 @@ export function connectionPage(view) {
         charts.element,
         card("Connection", what),
         card("Channels", channels),
-        h("div", { class: "actions" }, h("button", { type: "button", class: "danger", onclick: close }, "Close the connection")),
+        h("div", { class: "actions" }, dangerButton("Close the connection…", close)),
     );
     view.live(async () => {
         const c = await view.get(["connections", name], charts.query());

@@ -1,6 +1,6 @@
 // Everything that is declared, as a file.
 
-import { confirmByName } from "./dialogs.js";
+import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { choice, field, form } from "./forms.js";
 import { notice } from "./notices.js";
@@ -66,9 +66,9 @@ export function definitionsPage(view) {
                 fields: [field("Into", to), field("File", file)],
                 submit: async () => {
                     const chosen = file.files[0];
-                    const sure = await confirmByName({
+                    const sure = await confirm({
                         title: "Import these definitions?",
-                        text: "Users, permissions, policies and rings with the same name will be replaced.",
+                        told: "Users, permissions, policies and rings with the same name will be replaced.",
                         name: chosen.name,
                         button: "Import",
                     });

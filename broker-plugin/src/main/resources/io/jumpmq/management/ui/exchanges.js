@@ -3,10 +3,10 @@
 import { argumentsEditor } from "./arguments.js";
 import { bindTo, bindingsTable } from "./bindings.js";
 import { figures } from "./columns.js";
-import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, rate } from "./format.js";
 import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
+import { acceptsExchangeDeletion } from "./harm.js";
 import { conflictNotes, ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
 import { attempt, notice } from "./notices.js";
@@ -190,20 +190,10 @@ function deleteForm(view, vhost, name) {
         kind: "danger",
         fields: [unused.element],
         submit: async () => {
-            const sure = await confirmByName({
-                title: "Delete this exchange?",
-                text: "Its bindings will be deleted too, and publishing to it will fail.",
-                name,
-                button: "Delete the exchange",
-            });
-            if (sure) {
-                await attempt(async () => {
-                    await view.deleteShown(["exchanges", vhost, name], {
-                        query: unused.input.checked ? { "if-unused": true } : {},
-                    });
-                    notice(`Exchange ${name} deleted.`);
-                    location.hash = href("exchanges");
-                });
+            if (await acceptsExchangeDeletion(view, vhost, name)) {
+                await view.deleteShown(["exchanges", vhost, name], { query: unused.input.checked ? { "if-unused": true } : {} });
+                notice(`Exchange ${name} deleted.`);
+                location.hash = href("exchanges");
             }
         },
     });

@@ -1,9 +1,10 @@
 // The limits of virtual hosts and users.
 
+import { confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
 import { choice, field, folded, form, textInput } from "./forms.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { card, table } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
@@ -18,12 +19,16 @@ function section(view, { kind, noun, owner, names }) {
         notice(`Limit ${path[1]} of ${path[0]} ${body ? "set" : "removed"}.`);
         await view.refresh();
     };
-    const remove = row => attempt(() => change("DELETE", row.path));
+    const remove = async ({ path }) => {
+        if (await confirm({ title: "Remove this limit?", told: `${noun} ${path[0]} will have no limit ${path[1]}.`, button: "Remove", kind: "danger" })) {
+            await change("DELETE", path);
+        }
+    };
     const columns = [
         { title: noun, cell: row => row.path[0] },
         { title: "Limit", cell: row => row.path[1] },
         { title: "Value", numeric: true, cell: row => (row.limit < 0 ? "unlimited" : count(row.limit)) },
-        { title: "Actions", cell: row => h("button", { type: "button", class: "danger", onclick: () => remove(row) }, "Remove") },
+        { title: "Actions", cell: row => dangerButton("Remove…", () => remove(row)) },
     ];
     const editor = form({
         button: "Set",

@@ -4,6 +4,7 @@ import { showAlarms } from "./alarms.js";
 import { ApiError, call, forget, remember, remembered } from "./api.js";
 import { h, inert, patch } from "./dom.js";
 import { keepTablesFitted } from "./fit.js";
+import { time } from "./format.js";
 import { notice } from "./notices.js";
 import { current, href, replaceQuery } from "./routes.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./clients.js";
@@ -24,6 +25,7 @@ const REFRESH = "jumpmq.refresh";
 const VHOST = "jumpmq.vhost";
 const THEME = "jumpmq.theme";
 const THEMES = ["auto", "light", "dark"];
+const LATE_SECONDS = 15;
 
 // By first segment of the address: the list, and the page of one, with the number of names it takes.
 const PAGES = {
@@ -59,6 +61,8 @@ let shown = null;
 
 /** One page while it is shown: where to put things, and how to ask the broker. */
 class View {
+    #updatedAt = null;
+
     constructor(root, names, query) {
         this.root = root;
         this.names = names;
@@ -66,7 +70,7 @@ class View {
         this.user = user;
         this.vhost = element("vhost").value;
         this.left = new AbortController();
-        this.problem = h("div");
+        this.problem = h("div", { class: "failure" });
         this.rounds = 0;
         this.update = () => {};
     }
@@ -131,11 +135,12 @@ class View {
     async refresh() {
         clearTimeout(this.timer);
         const round = ++this.rounds;
+        const report = (...what) => round === this.rounds && this.#report(...what);
+        const late = setTimeout(() => report(`The broker has not answered for ${LATE_SECONDS} s.`), 1000 * LATE_SECONDS);
         try {
             await Promise.all([this.update(), showAlarms(this, element("alarms"))]);
-            if (round === this.rounds) {
-                patch(this.problem);
-            }
+            this.#updatedAt = Date.now();
+            report(null);
         } catch (error) {
             if (!(error instanceof ApiError)) {
                 if (error.name === "AbortError") {
@@ -147,11 +152,23 @@ class View {
                 logout("Your credentials are no longer valid. Please log in again.");
                 return;
             }
-            patch(this.problem, h("p", { class: "banner problem", role: "alert" }, error.message));
+            report(error.message, error.status === 0 || error.status === 404);
+        } finally {
+            clearTimeout(late);
         }
         if (round === this.rounds && !this.left.signal.aborted && !document.hidden && refreshes()) {
             this.timer = setTimeout(() => this.refresh(), 1000 * element("refresh").value);
         }
+    }
+
+    /**
+     * Shows why the last refresh failed, or that it did not. If the broker or the object is gone, so are the values. After any other
+     * error they are marked as old, because the page's forms may still be needed.
+     */
+    #report(failure, isGone = false) {
+        element("stage").className = failure === null ? "" : isGone ? "gone" : "stale";
+        const age = !isGone && this.#updatedAt !== null && h("span", null, ` The grey values may be as old as ${time(this.#updatedAt)}.`);
+        patch(this.problem, failure !== null && h("p", { class: "banner problem", role: "alert" }, failure, age));
     }
 
     pause() {
@@ -187,6 +204,7 @@ function show(focus = true) {
     const page = PAGES[name];
     const root = element("content");
     root.replaceChildren();
+    element("stage").className = "";
     shown = new View(root, names, query);
     for (const link of element("navigation").querySelectorAll("a")) {
         if (link.dataset.page === name) {

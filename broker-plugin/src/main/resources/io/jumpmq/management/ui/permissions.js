@@ -1,9 +1,9 @@
 // Permissions and topic permissions, as the pages of a user and of a virtual host show and change them.
 
-import { confirmByName } from "./dialogs.js";
+import { confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { field, folded, form, textInput } from "./forms.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { card, table } from "./parts.js";
 import { href } from "./routes.js";
 
@@ -52,7 +52,7 @@ function section(view, kind, { owner, name, otherInput }) {
         { title: TITLES[other], cell: row => h("a", { href: href(`${other}s`, row[other]) }, row[other]) },
         ...(kind.hasExchange ? [{ title: "Exchange", cell: row => row.exchange }] : []),
         ...kind.patterns.map(pattern => ({ title: capitalized(pattern), cell: row => (row[pattern] === "" ? "–" : h("code", null, row[pattern])) })),
-        { title: "Actions", cell: row => h("button", { type: "button", class: "danger", onclick: () => clear(view, kind, row, row[other]) }, "Clear…") },
+        { title: "Actions", cell: row => dangerButton("Clear…", () => clear(view, kind, row, row[other])) },
     ];
     const input = otherInput();
     const editor = permissionForm(view, kind, field(TITLES[other], input), () => ({ [owner]: name, [other]: input.value }));
@@ -66,15 +66,13 @@ function section(view, kind, { owner, name, otherInput }) {
 }
 
 async function clear(view, kind, row, name) {
-    const sure = await confirmByName({ title: `Clear this ${kind.noun}?`, text: kind.consequence(row), name, button: `Clear the ${kind.noun}` });
+    const sure = await confirm({ title: `Clear this ${kind.noun}?`, told: kind.consequence(row), name, button: `Clear the ${kind.noun}` });
     if (sure) {
-        await attempt(async () => {
-            // Without the parameter, the broker would clear the user's topic permissions for all exchanges.
-            const query = new URLSearchParams(kind.hasExchange ? { exchange: row.exchange } : {});
-            await view.send("DELETE", [kind.resource, row.vhost, row.user], { query });
-            notice(`${capitalized(kind.noun)} cleared.`);
-            await view.refresh();
-        });
+        // Without the parameter, the broker would clear the user's topic permissions for all exchanges.
+        const query = new URLSearchParams(kind.hasExchange ? { exchange: row.exchange } : {});
+        await view.send("DELETE", [kind.resource, row.vhost, row.user], { query });
+        notice(`${capitalized(kind.noun)} cleared.`);
+        await view.refresh();
     }
 }
 

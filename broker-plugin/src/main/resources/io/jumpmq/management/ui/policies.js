@@ -1,13 +1,13 @@
 // Policies, those of operators too.
 
 import { argumentsEditor } from "./arguments.js";
-import { confirmByName } from "./dialogs.js";
+import { confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count } from "./format.js";
 import { choice, field, folded, form, textInput } from "./forms.js";
 import { conflictNotes, ignoredNotes, protectionNote, sentence } from "./ignored.js";
 import { operatorPolicyKeys, policyKeys } from "./keys.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { card, pairs, table } from "./parts.js";
 import { vhostChoice } from "./vhosts.js";
 
@@ -36,18 +36,11 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
     const list = h("div");
     view.add(card(title, list));
     const remove = async policy => {
-        const sure = await confirmByName({
-            title: "Delete this policy?",
-            text: "It will no longer apply to the queues and exchanges that it matches.",
-            name: policy.name,
-            button: "Delete the policy",
-        });
-        if (sure) {
-            await attempt(async () => {
-                await view.send("DELETE", [resource, policy.vhost, policy.name]);
-                notice(`Policy ${policy.name} deleted.`);
-                await view.refresh();
-            });
+        const told = "It will no longer apply to the queues and exchanges that it matches.";
+        if (await confirm({ title: "Delete this policy?", told, name: policy.name, button: "Delete the policy" })) {
+            await view.send("DELETE", [resource, policy.vhost, policy.name]);
+            notice(`Policy ${policy.name} deleted.`);
+            await view.refresh();
         }
     };
     const editor = mayChange ? policyForm(view, resource, known, appliesTo) : null;
@@ -74,7 +67,7 @@ function section(view, resource, title, addition, known, appliesTo, mayChange) {
                     "div",
                     { class: "actions" },
                     h("button", { type: "button", "aria-label": `Edit ${p.name}`, onclick: () => edit(p) }, "Edit"),
-                    h("button", { type: "button", class: "danger", "aria-label": `Delete ${p.name}…`, onclick: () => remove(p) }, "Delete…"),
+                    dangerButton("Delete…", () => remove(p), { label: `Delete ${p.name}…` }),
                 ),
         },
     ].filter(Boolean);

@@ -5,12 +5,12 @@ import { argumentsEditor } from "./arguments.js";
 import { bindFrom, bindingsTable } from "./bindings.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
-import { confirmByName } from "./dialogs.js";
 import { h, newId, patch } from "./dom.js";
 import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
 import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
+import { acceptsPurge, acceptsQueueDeletion, acceptsTaking } from "./harm.js";
 import { help } from "./help.js";
 import { autoAckNote, conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
 import { Incident, listedProblem, ringsThatFeed, verdictBadge } from "./incident.js";
@@ -18,7 +18,7 @@ import { keyBacklogForms } from "./key-backlog.js";
 import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { isDown, outageBanner } from "./outage.js";
 import { badges, facts, pairs, table, unbroken } from "./parts.js";
 import { pauseBanner, pauseForm } from "./pause.js";
@@ -319,6 +319,10 @@ function getForm(view, vhost, name) {
             button: "Get",
             fields: [field("Ack mode", mode), field("Messages", amount), field("Payload encoding", encoding)],
             submit: async () => {
+                const effect = { ack_requeue_false: "deletes them", reject_requeue_false: "dead-letters or drops them" }[mode.value];
+                if (effect && (await acceptsTaking(view, vhost, name, { button: "Get", limit: Number(amount.value), effect })) === null) {
+                    return;
+                }
                 const messages = await view.send("POST", ["queues", vhost, name, "get"], {
                     body: { count: Number(amount.value), ackmode: mode.value, encoding: encoding.value, truncate: 50_000 },
                 });
@@ -347,7 +351,7 @@ function moveForm(view, vhost, name) {
     const key = textInput({});
     const amount = textInput({ type: "number", min: 1, placeholder: "all ready messages" });
     return form({
-        button: "Move",
+        button: "Move…",
         fields: [
             known,
             field("To exchange", exchange, "To move straight to a queue, use amq.default with the queue's name as routing key."),
@@ -355,8 +359,11 @@ function moveForm(view, vhost, name) {
             field("Messages", amount, "Moved in order, oldest first. The move stops at the first message that no queue accepts."),
         ],
         submit: async () => {
-            const { messages_ready: ready } = await view.get(["queues", vhost, name]);
-            const wanted = amount.value === "" ? ready : Number(amount.value);
+            const limit = amount.value === "" ? Infinity : Number(amount.value);
+            const wanted = await acceptsTaking(view, vhost, name, { button: "Move", limit, effect: `publishes them to ${exchange.value}` });
+            if (wanted === null) {
+                return;
+            }
             let moved = 0;
             let stopped = null;
             let last = 1;
@@ -371,7 +378,7 @@ function moveForm(view, vhost, name) {
                 moved += last;
             }
             const told = `${count(moved)} ${moved === 1 ? "message" : "messages"} moved to ${exchange.value}`;
-            const rest = moved < wanted ? ` ${whyNoMessage(await view.get(["queues", vhost, name]))}` : "";
+            const rest = moved < Math.max(1, wanted) ? ` ${whyNoMessage(await view.get(["queues", vhost, name]))}` : "";
             notice(stopped === null ? `${told}.${rest}` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
             await view.refresh();
         },
@@ -384,18 +391,10 @@ function purgeForm(view, vhost, name) {
         kind: "danger",
         fields: [h("p", null, "Purging deletes all ready messages.")],
         submit: async () => {
-            const sure = await confirmByName({
-                title: "Purge this queue?",
-                text: "All ready messages will be deleted.",
-                name,
-                button: "Purge the queue",
-            });
-            if (sure) {
-                await attempt(async () => {
-                    await view.send("DELETE", ["queues", vhost, name, "contents"]);
-                    notice(`Queue ${name} purged.`);
-                    await view.refresh();
-                });
+            if (await acceptsPurge(view, vhost, name)) {
+                await view.send("DELETE", ["queues", vhost, name, "contents"]);
+                notice(`Queue ${name} purged.`);
+                await view.refresh();
             }
         },
     });
@@ -409,23 +408,11 @@ function deleteForm(view, vhost, name) {
         kind: "danger",
         fields: [unused.element, empty.element],
         submit: async () => {
-            const sure = await confirmByName({
-                title: "Delete this queue?",
-                text: "Its messages will be deleted. If it is on a ring, its keys will move to the other destinations.",
-                name,
-                button: "Delete the queue",
-            });
-            if (sure) {
-                await attempt(async () => {
-                    await view.deleteShown(["queues", vhost, name], {
-                        query: {
-                            ...(unused.input.checked && { "if-unused": true }),
-                            ...(empty.input.checked && { "if-empty": true }),
-                        },
-                    });
-                    notice(`Queue ${name} deleted.`);
-                    location.hash = href("queues");
-                });
+            if (await acceptsQueueDeletion(view, vhost, name)) {
+                const query = { ...(unused.input.checked && { "if-unused": true }), ...(empty.input.checked && { "if-empty": true }) };
+                await view.deleteShown(["queues", vhost, name], { query });
+                notice(`Queue ${name} deleted.`);
+                location.hash = href("queues");
             }
         },
     });

@@ -1,5 +1,6 @@
 // What a ring change does to the ring's traffic.
 
+import { confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { percent } from "./format.js";
 import { incomplete } from "./outage.js";
@@ -20,9 +21,14 @@ export function withMessages(change) {
     return share === null ? "" : `, with about ${percent(share)} of the messages`;
 }
 
-/** The broker's warnings about a change. */
-function warnings(preview) {
-    return preview.warnings.map(({ kind, message }) => warning(kind, "Warning:", `${message}.`));
+/** The broker's warnings about a ring or a change. */
+export const warningBanners = warnings => warnings.map(({ kind, message }) => warning(`${kind} ${message}`, "Warning:", `${message}.`));
+
+export const previewWeights = (view, vhost, ring, weights) => view.send("POST", ["rings", vhost, ring, "preview"], { body: { weights } });
+
+/** Asks before any change of a ring. Resolves to the confirmed preview, or to null. */
+export function confirmRingChange(question, preview) {
+    return confirmHarm({ ...question, preview, told: forecast, harm: ({ warnings }) => warnings.filter(one => ["empty", "stranded"].includes(one.kind)).length });
 }
 
 /** The least possible movement, the warnings, the share of messages, the hot and paused keys that move, and an ordered ring's wait. */
@@ -32,7 +38,7 @@ export function forecast(preview) {
         "div",
         null,
         h("p", null, "Minimum for these shares: ", h("b", { class: "whole" }, percent(preview.moved_minimum))),
-        warnings(preview),
+        warningBanners(preview.warnings),
         share !== null &&
             h("p", null, "The keys that move carry about ", h("b", { class: "whole" }, percent(share)), " of the messages."),
         keys.length > 0 && table({ caption: "Hot keys that move", columns: COLUMNS, rows: keys.slice(0, ROWS) }),

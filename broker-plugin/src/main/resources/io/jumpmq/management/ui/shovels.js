@@ -2,12 +2,12 @@
 
 import { argumentsEditor } from "./arguments.js";
 import { figures } from "./columns.js";
-import { confirmByName } from "./dialogs.js";
+import { actionButton, confirm, dangerButton } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
 import { choice, field, folded, form, textInput } from "./forms.js";
 import { listing } from "./listing.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { badge } from "./parts.js";
 import { problemBadge } from "./states.js";
 import { vhostChoice } from "./vhosts.js";
@@ -68,17 +68,16 @@ export function shovelsPage(view) {
     const seesStatus = view.has("administrator", "monitoring");
     const isPolicymaker = view.has("administrator", "policymaker");
     const path = ({ vhost, name }) => ["shovels", "vhost", vhost, name];
-    const send = (target, message) =>
-        attempt(async () => {
-            await view.send("DELETE", target);
-            notice(message);
-            await view.refresh();
-        });
+    const send = async (target, message) => {
+        await view.send("DELETE", target);
+        notice(message);
+        await view.refresh();
+    };
     const restart = shovel => send([...path(shovel), "restart"], `Shovel ${shovel.name} is restarting.`);
     const remove = async shovel => {
-        const sure = await confirmByName({
+        const sure = await confirm({
             title: "Delete this shovel?",
-            text: "It will stop moving messages. Its source and destination queues stay.",
+            told: "It will stop moving messages. Its source and destination queues stay.",
             name: shovel.name,
             button: "Delete the shovel",
         });
@@ -90,8 +89,8 @@ export function shovelsPage(view) {
         h(
             "div",
             { class: "actions" },
-            h("button", { type: "button", "aria-label": `Restart ${shovel.name}`, onclick: () => restart(shovel) }, "Restart"),
-            h("button", { type: "button", class: "danger", "aria-label": `Delete ${shovel.name}…`, onclick: () => remove(shovel) }, "Delete…"),
+            actionButton("Restart", () => restart(shovel), { label: `Restart ${shovel.name}` }),
+            dangerButton("Delete…", () => remove(shovel), { label: `Delete ${shovel.name}…` }),
         );
     view.title("Shovels", !seesStatus && h("span", { class: "muted" }, "To see their status, you need the monitoring tag."));
     listing(view, {

@@ -1,6 +1,6 @@
 // Users and what they may do.
 
-import { confirmByName } from "./dialogs.js";
+import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { checkbox, field, folded, form, textInput } from "./forms.js";
 import { notice } from "./notices.js";
@@ -115,9 +115,9 @@ export function userPage(view) {
 }
 
 async function remove(view, name) {
-    const sure = await confirmByName({
+    const sure = await confirm({
         title: "Delete this user?",
-        text: "This user will no longer be able to log in.",
+        told: "This user will no longer be able to log in.",
         name,
         button: "Delete the user",
     });

@@ -1,10 +1,10 @@
 // Virtual hosts.
 
 import { figures } from "./columns.js";
-import { confirmByName } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, rate, someOf } from "./format.js";
 import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
+import { acceptsVhostDeletion } from "./harm.js";
 import { notice } from "./notices.js";
 import { badge, badges, card, facts, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
@@ -126,13 +126,12 @@ function changeForm(view, vhost) {
 }
 
 function deleteForm(view, name) {
-    const text = "All its queues, messages, exchanges, rings, shovels, policies and permissions will be deleted.";
     return form({
         button: "Delete…",
         kind: "danger",
-        fields: [h("p", null, text)],
+        fields: [h("p", null, "Everything in it will be deleted.")],
         submit: async () => {
-            if (await confirmByName({ title: "Delete this virtual host?", text, name, button: "Delete the virtual host" })) {
+            if (await acceptsVhostDeletion(view, name)) {
                 await view.send("DELETE", ["vhosts", name]);
                 notice(`Virtual host ${name} deleted.`);
                 await view.vhostsChanged();

@@ -1,0 +1,117 @@
+// The questions before the actions that destroy or strand messages. Each says how many, and resolves to whether to go on.
+
+import { confirm, confirmHarm } from "./dialogs.js";
+import { h } from "./dom.js";
+import { counted, percent, someOf } from "./format.js";
+import { isDown } from "./outage.js";
+import { confirmRingChange, previewWeights, warningBanners } from "./ring-forecast.js";
+
+const line = text => text && h("p", null, text);
+const sum = numbers => numbers.reduce((total, number) => total + (number ?? 0), 0);
+
+/** A queue that is down repeats its last counts, which may be too low. */
+const messagesOf = (queue, field, noun) => (isDown(queue) ? `an unknown number of ${noun}s` : counted(queue[field] ?? 0, noun));
+
+export function acceptsPurge(view, vhost, name) {
+    return confirmHarm({
+        title: "Purge this queue?",
+        button: "Purge the queue",
+        name,
+        preview: () => view.get(["queues", vhost, name]),
+        told: queue => line(`This deletes ${messagesOf(queue, "messages_ready", "ready message")}.`),
+        harm: queue => queue.messages_ready ?? 0,
+    });
+}
+
+/** The names of the rings among the sources of these bindings. */
+async function ringsOf(view, vhost, bindings) {
+    const rings = await view.get(["rings", vhost], { columns: "exchange" });
+    return rings.map(ring => ring.exchange).filter(name => bindings.some(binding => binding.source === name));
+}
+
+/** What the removal of a queue or an exchange does to each ring that it is on. */
+async function departures(view, vhost, bindings) {
+    const leave = async ring => {
+        const { destination, destination_type } = bindings[0];
+        const { moved, warnings } = await previewWeights(view, vhost, ring, [{ destination, destination_type, weight: 0 }]);
+        return [line(`It leaves the ring ${ring}, so ${percent(moved)} of that ring's keys move.`), warningBanners(warnings.filter(one => one.kind === "empty"))];
+    };
+    return Promise.all((await ringsOf(view, vhost, bindings)).map(leave));
+}
+
+export async function acceptsQueueDeletion(view, vhost, name) {
+    const rings = await departures(view, vhost, await view.get(["queues", vhost, name, "bindings"]));
+    return confirmHarm({
+        title: "Delete this queue?",
+        button: "Delete the queue",
+        name,
+        preview: () => view.get(["queues", vhost, name]),
+        told: queue => [line(`This deletes the queue with ${messagesOf(queue, "messages", "message")}.`), rings],
+        harm: queue => queue.messages ?? 0,
+    });
+}
+
+export async function acceptsExchangeDeletion(view, vhost, name) {
+    const rings = await departures(view, vhost, await view.get(["exchanges", vhost, name, "bindings", "destination"]));
+    return confirmHarm({
+        title: "Delete this exchange?",
+        button: "Delete the exchange",
+        name,
+        preview: () => view.get(["exchanges", vhost, name]),
+        told: exchange => [
+            exchange.holding_queue && line(`This deletes ${counted(exchange.messages_delayed, "delayed message")}.`),
+            line("Its bindings will be deleted too, and publishing to it will fail. Its queues keep their messages."),
+            rings,
+        ],
+        harm: exchange => exchange.messages_delayed ?? 0,
+    });
+}
+
+export function acceptsVhostDeletion(view, name) {
+    const preview = async () => {
+        const [queues, exchanges] = await Promise.all([
+            view.get(["queues", name], { columns: "messages,state" }),
+            view.get(["exchanges", name], { columns: "messages_delayed" }),
+        ]);
+        return { queues, messages: sum(queues.map(queue => queue.messages)) + sum(exchanges.map(exchange => exchange.messages_delayed)) };
+    };
+    const told = ({ queues, messages }) => [
+        line(`This deletes ${counted(queues.length, "queue")} with ${queues.some(isDown) ? "at least " : ""}${counted(messages, "message")}.`),
+        line("Its exchanges, rings, shovels, policies and permissions will be deleted too."),
+    ];
+    return confirmHarm({ title: "Delete this virtual host?", button: "Delete the virtual host", name, preview, told, harm: found => found.messages });
+}
+
+export async function acceptsUnbind(view, binding) {
+    const { vhost, source, destination, destination_type } = binding;
+    const question = { title: "Unbind?", button: "Unbind", name: destination };
+    return (await ringsOf(view, vhost, [binding])).length > 0
+        ? confirmRingChange(question, () => previewWeights(view, vhost, source, [{ destination, destination_type, weight: 0 }]))
+        : confirm({ ...question, told: "Messages will no longer be routed through this binding." });
+}
+
+export function acceptsClose(view, name) {
+    const preview = async () => {
+        const [connection, channels] = await Promise.all([view.get(["connections", name]), view.get(["connections", name, "channels"])]);
+        const queues = await view.get(["queues", connection.vhost], { columns: "name,messages,owner_pid_details" });
+        const owned = queues.filter(queue => queue.owner_pid_details?.name === name);
+        return { connection, channels, owned, lost: sum(owned.map(queue => queue.messages)) };
+    };
+    const told = ({ connection, channels, owned, lost }) => [
+        line(`Client: ${connection.user_provided_name ?? name}. Most clients reconnect automatically.`),
+        owned.length > 0 && line(`This deletes its exclusive queues with ${counted(lost, "message")}: ${someOf(owned.map(queue => queue.name))}.`),
+        line(`Queues take back its ${counted(sum(channels.map(channel => channel.messages_unacknowledged)), "unacknowledged message")}.`),
+    ];
+    return confirmHarm({ title: "Close this connection?", button: "Close the connection", kind: "danger", preview, told, harm: found => found.lost });
+}
+
+/**
+ * Asks before a get or a move. Resolves to the confirmed number of messages, which may be 0, or to null.
+ *
+ * @param effect the rest of the sentence "This takes 3 messages out of the queue, and …"
+ */
+export function acceptsTaking(view, vhost, name, { button, limit, effect }) {
+    const preview = async () => Math.min(limit, (await view.get(["queues", vhost, name])).messages_ready ?? 0);
+    const told = messages => line(`This takes ${counted(messages, "message")} out of the queue, and ${effect}.`);
+    return confirmHarm({ title: `${button} messages?`, button, kind: "danger", preview, told, harm: messages => messages });
+}
