@@ -53,8 +53,9 @@ final class Browser {
         List<String> command = new ArrayList<>(List.of("node"));
         command.addAll(List.of(arguments));
         try {
-            ProcessBuilder builder =
-                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output(folder).toFile());
+            ProcessBuilder builder = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(output(folder).toFile());
             builder.environment().put("NODE_PATH", MODULES.toString());
             Process process = builder.start();
             boolean ended = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);

@@ -93,8 +93,9 @@ export async function acceptsUnbind(view, binding) {
 export function acceptsClose(view, name) {
     const preview = async () => {
         const [connection, channels] = await Promise.all([view.get(["connections", name]), view.get(["connections", name, "channels"])]);
-        const queues = await view.get(["queues", connection.vhost], { columns: "name,messages,owner_pid_details" });
-        const owned = queues.filter(queue => queue.owner_pid_details?.name === name);
+        const exclusive = new Set(connection.exclusive_queues);
+        const queues = exclusive.size > 0 ? await view.get(["queues", connection.vhost], { columns: "name,messages" }) : [];
+        const owned = queues.filter(queue => exclusive.has(queue.name));
         return { connection, channels, owned, lost: sum(owned.map(queue => queue.messages)) };
     };
     const told = ({ connection, channels, owned, lost }) => [

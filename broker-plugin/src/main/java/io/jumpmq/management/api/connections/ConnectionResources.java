@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
@@ -95,7 +96,7 @@ public final class ConnectionResources {
                     return consumers(call, consumer -> consumer.queue().vhost().equals(vhost));
                 },
                 TAG);
-        one(routes, "/connections/{name}", call -> Listing.of(call, connection(one(call), SampleRanges.of(call))));
+        one(routes, "/connections/{name}", this::oneConnection);
         one(routes, "/connections/{name}/channels", call -> channels(call, channelsOf(one(call))));
         one(routes, "/connections/{name}/sessions", call -> Answer.of(sessions(one(call))));
         one(routes, "/channels/{name}", this::oneChannel);
@@ -212,6 +213,20 @@ public final class ConnectionResources {
 
     private static String mode(LinkInfo link) {
         return link.settled() ? "settled" : "unsettled";
+    }
+
+    private Answer oneConnection(Call call) {
+        ConnectionInfo found = one(call);
+        Map<String, @Nullable Object> map = connection(found, SampleRanges.of(call));
+        map.put(
+                "exclusive_queues",
+                Stream.ofNullable(node.broker().catalog().vhost(found.vhost()))
+                        .flatMap(VirtualHost::ordinaryQueues)
+                        .filter(queue -> found.id().equals(queue.owner()))
+                        .map(QueueRecord::name)
+                        .sorted()
+                        .toList());
+        return Listing.of(call, map);
     }
 
     private Answer oneChannel(Call call) {
