@@ -151,7 +151,10 @@ final class HandedOverQueue extends SuccessiveLeaders {
                 .toList();
         List<Resumption.Claim> claims = new ArrayList<>();
         outstanding.forEach((position, held) -> claims.add(new Resumption.Claim(
-                epoch - 1, position, held.consumer == null ? -1 : attached.indexOf(held.consumer))));
+                epoch - 1,
+                position,
+                held.consumer == null ? -1 : attached.indexOf(held.consumer),
+                held.consumer == null ? Delivery.NO_BUCKET : Resumption.Claim.WHOLE_QUEUE)));
         replace(node, true, epoch, 0);
         Origin origin = new Origin(1, node.broker().incarnation().node(), 0, 1);
         Resumption resumption = new Resumption(

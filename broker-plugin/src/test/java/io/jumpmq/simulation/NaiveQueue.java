@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * threads, because none of them may change what clients see.
  */
 final class NaiveQueue {
-    private static final long SUCCESSOR_WAIT_MILLIS = 1_000;
     private static final int URGENT_PRIORITY = 5;
     private static final Comparator<Message> OLDEST_FIRST = Comparator.comparingInt(message -> message.id);
 
@@ -88,8 +87,8 @@ final class NaiveQueue {
     /** The content of the queue behind the dead-letter exchange. */
     private final List<DeadLetter> deadLetters = new ArrayList<>();
 
-    /** The cancelled single active consumers. Their successor waits briefly for their unsettled deliveries. */
-    private final List<Cancelled> cancelled = new ArrayList<>();
+    /** The cancelled single active consumers. Their successor waits for their unsettled deliveries. */
+    private final List<Consumer> cancelled = new ArrayList<>();
 
     private QueueRules rules;
     private @Nullable Consumer active;
@@ -101,8 +100,6 @@ final class NaiveQueue {
      * priority goes next.
      */
     private int turns;
-
-    private record Cancelled(Consumer consumer, long untilMillis) {}
 
     NaiveQueue(QueueRules rules, Deliveries deliveries) {
         this.rules = rules;
@@ -193,7 +190,7 @@ final class NaiveQueue {
 
     void cancel(Consumer consumer) {
         if (consumer.equals(active)) {
-            cancelled.add(new Cancelled(consumer, nowMillis + SUCCESSOR_WAIT_MILLIS));
+            cancelled.add(consumer);
         }
         closeChannel(consumer, List.of(), false);
     }
@@ -292,7 +289,6 @@ final class NaiveQueue {
             message.recovered |= rules.quorum() || rules.maxPriority() > 0;
         }
         forgetDepartures();
-        cancelled.clear();
         turns = 0;
         proceed();
     }
@@ -412,8 +408,7 @@ final class NaiveQueue {
         if (active == null || (outranks(best, active) && heldBy(active) == 0)) {
             active = best;
         }
-        boolean waits = outranks(best, active)
-                || cancelled.stream().anyMatch(left -> left.untilMillis > nowMillis && heldBy(left.consumer) > 0);
+        boolean waits = outranks(best, active) || cancelled.stream().anyMatch(left -> heldBy(left) > 0);
         return waits || !hasCapacity(active) ? List.of() : List.of(active);
     }
 

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides, for a group of resumptions, which consumers keep the unsettled deliveries that they claim, and records those
@@ -64,7 +65,7 @@ final class Claims {
         for (Resumption.Claim claim : pending.resumption.claims()) {
             boolean hasConsumer = claim.consumer() != Resumption.Claim.NO_CONSUMER;
             LocalConsumer joined = hasConsumer ? consumers.get(numbers.get(claim.consumer())) : null;
-            QueueConsumer consumer = joined == null ? null : joined.consumer();
+            QueueConsumer consumer = joined == null ? departedOf(claim) : joined.consumer();
             Delivery delivery = outstanding.get(claim.position());
             Stored stored = pending.claimed.get(claim.position());
             if (claim.epoch() < oldestEpoch || (hasConsumer && joined == null)) {
@@ -80,6 +81,11 @@ final class Claims {
             }
         }
         return attempts;
+    }
+
+    /** Null unless the claim is that of a single active consumer that has left. */
+    private @Nullable QueueConsumer departedOf(Resumption.Claim claim) {
+        return claim.bucket() == Delivery.NO_BUCKET ? null : core.departed();
     }
 
     /** The unsettled deliveries that an origin had from this leader when its lane broke. */

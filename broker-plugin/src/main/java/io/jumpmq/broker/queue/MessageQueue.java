@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The rules are those of RabbitMQ 3.10's classic queues, and a quorum queue's priorities are those of RabbitMQ 4.2.
  * It differs on purpose in three ways: an expired message is never delivered; a single active consumer's successor gets
- * the waiting messages at once; and a quorum queue also puts a requeued message back in its place. Elastic queues, and
+ * the waiting messages as soon as its predecessor has settled all, and none before; and a quorum queue also puts a requeued message back in its place. Elastic queues, and
  * the holding queues in which a delayed exchange keeps its messages, use another {@link Backlog}, {@link Feed} and
  * {@code Dispatcher}.
  *
@@ -294,13 +294,12 @@ public final class MessageQueue {
 
     /**
      * Stops delivering to a consumer, if it is one of this queue's. Its channel can still settle its deliveries. If it
-     * was the single active consumer, the successor waits for that for a limited time: see {@link
-     * Consumers#CANCELLED_WAIT_MILLIS}.
+     * was the single active consumer, the successor gets no message until then.
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
         shovels.left(List.of(consumer));
         parts.retries().cancelled(consumer, nowMillis);
-        if (consumers.remove(List.of(consumer), false, nowMillis)) {
+        if (consumers.remove(List.of(consumer), false)) {
             consumersLeft(nowMillis);
         }
     }
@@ -316,7 +315,7 @@ public final class MessageQueue {
     /** As {@link #remove(List, List, long)}, but it leaves the requeue to the caller, who applies it in slices. */
     public Settling removing(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         shovels.left(leaving);
-        LongConsumer atEnd = consumers.remove(leaving, true, nowMillis) ? this::consumersLeft : endMillis -> {};
+        LongConsumer atEnd = consumers.remove(leaving, true) ? this::consumersLeft : endMillis -> {};
         return new Settling(
                 deliveries, Settlement.DEPARTURE, unacknowledged, settings(), deliveryLimit(), nowMillis, atEnd);
     }

@@ -63,7 +63,7 @@ final class Settlements {
         private boolean isVoid;
 
         /**
-         * Whether the new leader of an elastic queue lacks this message. The leader still holds back the message's
+         * Whether the new leader lacks this message. The leader still holds back the message's
          * bucket from other consumers, and settling the delivery only ends that hold.
          */
         private boolean holdsBucketOnly;
@@ -327,7 +327,7 @@ final class Settlements {
         return all;
     }
 
-    static List<Resumption.Claim> claims(List<Held> claimed, List<FailoverConsumer> consumers, long epoch) {
+    List<Resumption.Claim> claims(List<Held> claimed, List<FailoverConsumer> consumers, long epoch) {
         Map<FailoverConsumer, Integer> indexes = new HashMap<>();
         consumers.forEach(consumer -> indexes.put(consumer, indexes.size()));
         return claimed.stream()
@@ -335,8 +335,15 @@ final class Settlements {
                         epoch,
                         held.position,
                         indexes.getOrDefault(held.consumer, Resumption.Claim.NO_CONSUMER),
-                        held.how == null ? held.bucket : Delivery.NO_BUCKET))
+                        bucketOf(held)))
                 .toList();
+    }
+
+    private int bucketOf(Held held) {
+        if (owner.queue.record().settings().singleActiveConsumer()) {
+            return held.consumer == null ? Delivery.NO_BUCKET : Resumption.Claim.WHOLE_QUEUE;
+        }
+        return held.how == null ? held.bucket : Delivery.NO_BUCKET;
     }
 
     /** The deliveries whose claims a leader has granted, with that leader's attempt numbers. */

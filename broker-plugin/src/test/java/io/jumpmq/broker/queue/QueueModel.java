@@ -8,7 +8,6 @@ import io.jumpmq.broker.queue.stored.DeathReason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -86,11 +85,8 @@ final class QueueModel implements QueueSubject {
 
     private @Nullable Client active;
 
-    /**
-     * The consumers that have left with unsettled messages. Each maps to the time until which the queue holds back its
-     * deliveries, so that those messages can return first.
-     */
-    private final Map<Client, Long> awaited = new LinkedHashMap<>();
+    /** The consumers that have left. The queue holds back its deliveries until they hold no unsettled message. */
+    private final List<Client> awaited = new ArrayList<>();
 
     private long positions;
     private long moments;
@@ -409,10 +405,8 @@ final class QueueModel implements QueueSubject {
             if (consumers.contains(client.number)) {
                 client.present = false;
                 any = true;
-                if (closing) {
-                    awaited.put(client, Long.MAX_VALUE);
-                } else if (settings.singleActiveConsumer() && client == active) {
-                    awaited.put(client, now + 1000);
+                if (closing || settings.singleActiveConsumer()) {
+                    awaited.add(client);
                 }
             }
         }
@@ -484,7 +478,7 @@ final class QueueModel implements QueueSubject {
 
     private @Nullable Client nextInLine() {
         lineUp();
-        if (awaited.keySet().stream().anyMatch(client -> heldBy(client) > 0)) {
+        if (awaited.stream().anyMatch(client -> heldBy(client) > 0)) {
             return null;
         }
         Client first = present().stream()
@@ -575,7 +569,6 @@ final class QueueModel implements QueueSubject {
 
     @Override
     public void tick(long now) {
-        awaited.values().removeIf(until -> until <= now);
         serve(now);
         if (unusedAt <= now) {
             unusedAt = Long.MAX_VALUE;
@@ -598,12 +591,7 @@ final class QueueModel implements QueueSubject {
     @Override
     public String summary() {
         List<Item> ready = in(Place.READY);
-        long patience = awaited.entrySet().stream()
-                .filter(left -> heldBy(left.getKey()) > 0)
-                .mapToLong(Map.Entry::getValue)
-                .min()
-                .orElse(Long.MAX_VALUE);
-        long deadline = Math.min(patience, ready.isEmpty() ? unusedAt : Math.min(unusedAt, ready.get(0).expiresAt));
+        long deadline = ready.isEmpty() ? unusedAt : Math.min(unusedAt, ready.get(0).expiresAt);
         return "ready " + ready.size() + "/" + bytesIn(Place.READY) + " unacked "
                 + in(Place.HELD).size() + "/"
                 + bytesIn(Place.HELD) + " persistent "

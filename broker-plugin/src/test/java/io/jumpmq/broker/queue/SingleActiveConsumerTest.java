@@ -3,7 +3,6 @@ package io.jumpmq.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.delivery.Consumers;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import java.util.List;
@@ -98,20 +97,30 @@ class SingleActiveConsumerTest {
     }
 
     @Test
-    void theSuccessorStopsWaitingForACancelledConsumerAfterATimeout() {
+    void theSuccessorWaitsHoweverLongACancelledConsumerNeeds() {
         QueueConsumer first = test.consume("c1", 1);
         test.consume("c2", 0);
         test.publish("a", "b");
+        Delivery held = test.channel.taken().get(0);
         test.channel.heard();
 
         test.queue.remove(first, test.now);
-        assertThat(test.queue.nextDeadline()).isEqualTo(test.now + Consumers.CANCELLED_WAIT_MILLIS);
-        test.pass(Consumers.CANCELLED_WAIT_MILLIS - 1);
-        assertThat(test.channel.heard()).isEmpty();
-        test.pass(1);
-
-        assertThat(test.channel.heard()).containsExactly("c2: b");
         assertThat(test.queue.nextDeadline()).isEqualTo(Long.MAX_VALUE);
+        test.pass(3_600_000);
+        assertThat(test.channel.heard()).isEmpty();
+
+        test.acknowledge(held);
+        assertThat(test.channel.heard()).containsExactly("c2: b");
+    }
+
+    @Test
+    void aFetchedMessageDelaysNoSuccessor() {
+        test.publish("a", "b");
+        test.queue.get(false, test.now);
+
+        test.consume("c1", 0);
+
+        assertThat(test.channel.heard()).containsExactly("c1: b");
     }
 
     @Test

@@ -157,11 +157,11 @@ class SpreadHandOverTest {
     }
 
     @Test
-    void aCancelledConsumerStillGetsItsSecondToSettle() {
+    void aConsumerThatCancelsDuringThePauseIsAwaitedBeyondIt() {
         List<Delivery> held = pause(0, "a");
         test.publish("b");
         test.queue.remove(test.queue.activeConsumer(), test.now);
-        pass(900);
+        pass(900_000);
         assertThat(test.channel.heard()).isEmpty();
 
         test.acknowledge(held.get(0));
@@ -246,34 +246,21 @@ class SpreadHandOverTest {
     }
 
     @Test
-    void theSuccessorStopsWaitingForACancelledConsumerThatSettlesNothingMore() {
-        test.acknowledge(cancelOld("a", "b").get(0));
-
-        assertThat(millisUntilDelivery()).isEqualTo(HELD_MILLIS);
-    }
-
-    @Test
-    void aCancelledConsumerGetsTwiceTheTimeThatItHasNeededAndTheLongWaitIsReported() {
+    void theSuccessorOutwaitsEveryTimeoutOfTheRingAndTheLongWaitIsReported() {
+        test = spread(Rules.plain(), 20_000);
         FeedingRing feeding = new FeedingRing("ring", message -> new byte[0]);
-        List<Delivery> held = cancelOld("a", "b");
+        List<Delivery> held = cancelOld("a");
         test.publish("waiting");
         test.queue.reviewOnRing(feeding, test.now);
-        pass(HELD_MILLIS - 1_000);
-        test.acknowledge(held.get(0));
 
-        pass(2 * (HELD_MILLIS - 1_000) - 1);
+        pass(HELD_MILLIS);
         test.queue.reviewOnRing(feeding, test.now);
-        assertThat(test.queue.statistics().ringStatus().late()).isNotNull();
+        assertThat(test.queue.statistics().ringStatus().hang()).isNotNull();
+        pass(3_600_000);
         assertThat(test.channel.heard()).isEmpty();
-        pass(1);
-        assertThat(test.channel.heard()).containsExactly("standby: waiting");
-    }
 
-    @Test
-    void theWaitForACancelledConsumerEndsWithTheWaitOfAnOrderedRing() {
-        test = spread(Rules.plain(), 20_000);
-        cancelOld("a");
-        assertThat(millisUntilDelivery()).isEqualTo(20_000);
+        test.acknowledge(held.get(0));
+        assertThat(test.channel.heard()).containsExactly("standby: waiting");
     }
 
     @Test

@@ -34,10 +34,17 @@ public interface Claimable {
     /**
      * Answers a consumer that still works on a message which this leader does not have. An elastic queue gives the message's
      * bucket to no other consumer meanwhile, so that the key stays in order. It returns
-     * {@linkplain Resumed#holdsBucketOnly an attempt number}, whose settlement frees the bucket. A plain queue returns
-     * {@code Resumed.GONE}, and so does any queue for a message that an operator has skipped.
+     * {@linkplain Resumed#holdsBucketOnly an attempt number}, whose settlement frees the bucket. A queue with a single active
+     * consumer does the same, as {@linkplain Resumption.Claim#WHOLE_QUEUE one bucket}. Any other queue returns {@code
+     * Resumed.GONE}, and so does every queue for a message that an operator has skipped.
      */
     int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer);
+
+    /**
+     * The consumer to which to grant the claims of consumers that have left, so that no other consumer overtakes them. It gets no
+     * message. Null unless the queue has a single active consumer.
+     */
+    @Nullable QueueConsumer departed();
 
     /** Records which origin on another node has these deliveries; see {@link LeaderPort#assign}. */
     void assign(List<Delivery> deliveries, DeliveryHolder holder);

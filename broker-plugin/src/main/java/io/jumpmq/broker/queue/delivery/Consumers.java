@@ -14,25 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A queue's consumers: which may join, and which of them wait. Its {@link Dispatcher} chooses among them. */
 public final class Consumers implements OutageGate {
-    /**
-     * How long the successor of a cancelled single active consumer waits for that consumer's unsettled deliveries.
-     * Clients usually cancel their consumers just before they close the channel, but one that keeps the channel open
-     * must not stop the queue. On a ring that spreads its consumers, the queue's {@link Patience} applies instead.
-     */
-    public static final long CANCELLED_WAIT_MILLIS = 1000;
-
     private final DeliveryControl control;
 
     /** All consumers, in the order in which they subscribed. */
     private final Set<QueueConsumer> all = new LinkedHashSet<>(0);
 
-    /**
-     * Removed consumers whose unsettled deliveries are expected to be requeued soon. That is certain if the consumer's
-     * channel has closed, and likely if a single active consumer was cancelled. Deliveries pause until then, so that
-     * later messages do not overtake the requeued ones. An elastic queue does not need this, because it delivers
-     * nothing from a bucket to another consumer until the bucket's deliveries are settled.
-     */
-    private final List<Awaited> awaited = new ArrayList<>();
+    private final Predecessors predecessors = new Predecessors();
 
     /**
      * The consumers with an AMQP 1.0 drain request. Their unused credit is returned once they have received all ready
@@ -43,15 +30,6 @@ public final class Consumers implements OutageGate {
     private boolean singleActive;
     private Dispatcher dispatcher;
     private boolean prefersNewest;
-
-    /** @param patience null if the consumer's settlements do not extend the wait */
-    private record Awaited(QueueConsumer consumer, @Nullable Patience patience, long untilMillis) {
-        Awaited renewed(long nowMillis) {
-            return patience != null && patience.noteSettlements(nowMillis)
-                    ? new Awaited(consumer, patience, nowMillis + patience.afterCancelMillis())
-                    : this;
-        }
-    }
 
     public Consumers(boolean singleActive, Dispatcher dispatcher, DeliveryControl control) {
         this.singleActive = singleActive;
@@ -91,31 +69,38 @@ public final class Consumers implements OutageGate {
      * @param closing whether the channel is closing, and so requeues all their unsettled deliveries
      * @return whether any consumer was removed
      */
-    public boolean remove(List<QueueConsumer> leaving, boolean closing, long nowMillis) {
+    public boolean remove(List<QueueConsumer> leaving, boolean closing) {
         List<QueueConsumer> known = leaving.stream().filter(all::remove).toList();
         for (QueueConsumer consumer : known) {
             draining.remove(consumer);
-            if (consumer.unacknowledged() > 0 && (closing || (singleActive && consumer == active()))) {
-                awaited.add(closing ? new Awaited(consumer, null, QueueEntry.NEVER) : cancelled(consumer, nowMillis));
+            if (singleActive || closing) {
+                predecessors.add(consumer);
             }
         }
         dispatcher.remove(new ArrayList<>(known));
         return !known.isEmpty();
     }
 
-    private Awaited cancelled(QueueConsumer active, long nowMillis) {
-        Patience patience = dispatcher instanceof SingleActiveDispatcher single ? single.patience(nowMillis) : null;
-        return new Awaited(
-                active,
-                patience,
-                nowMillis + (patience == null ? CANCELLED_WAIT_MILLIS : patience.afterCancelMillis()));
+    /** Notes that a consumer has kept a delivery across a failover or a reconnection. */
+    void claimed(@Nullable QueueConsumer consumer) {
+        if (singleActive && consumer != null) {
+            predecessors.add(consumer);
+        }
+    }
+
+    boolean hasSingleActive() {
+        return singleActive;
+    }
+
+    Predecessors predecessors() {
+        return predecessors;
     }
 
     /** Removes all consumers, without waiting for their unsettled deliveries. */
     public List<QueueConsumer> removeAll() {
         List<QueueConsumer> leaving = new ArrayList<>(all);
         all.clear();
-        awaited.clear();
+        predecessors.clear();
         draining.clear();
         dispatcher.remove(leaving);
         return leaving;
@@ -132,7 +117,7 @@ public final class Consumers implements OutageGate {
         dispatcher.remove(new ArrayList<>(all));
         dispatcher = successor;
         singleActive = false;
-        awaited.clear();
+        predecessors.clear();
         gone.forEach(successor::add); // Each then belongs to a member, as if it had left this dispatcher.
         successor.remove(gone);
         all.forEach(successor::add);
@@ -140,9 +125,6 @@ public final class Consumers implements OutageGate {
 
     /** See {@link Dispatcher#prepareDeliveries}. */
     void prepareDeliveries(long nowMillis) {
-        if (!awaited.isEmpty()) {
-            awaited.replaceAll(left -> left.renewed(nowMillis));
-        }
         dispatcher.prepareDeliveries(nowMillis);
     }
 
@@ -159,15 +141,15 @@ public final class Consumers implements OutageGate {
         }
     }
 
-    /** Whether the active consumer has room for messages, but gets none because the ring's queue passes to another worker. */
+    /** Whether messages wait because the queue passes from one single active consumer to another. */
     public boolean isHandingOver() {
         return dispatcher instanceof SingleActiveDispatcher single
-                && (single.isHandingOver() || (single.isSpread() && isAwaiting()));
+                && (single.isHandingOver() || predecessors.holdBack(active()));
     }
 
     /** The consumer that is to get this message; null if none can take it now. */
     @Nullable QueueConsumer next(QueueEntry entry) {
-        return isAwaiting() ? null : dispatcher.next(entry);
+        return predecessors.holdBack(active()) ? null : dispatcher.next(entry);
     }
 
     /** Starts an AMQP 1.0 drain. {@link #endWaits} returns the credit that the consumer cannot use. */
@@ -196,26 +178,9 @@ public final class Consumers implements OutageGate {
         }
     }
 
-    private boolean isAwaiting() {
-        awaited.removeIf(left -> left.consumer.unacknowledged() == 0);
-        return !awaited.isEmpty();
-    }
-
-    /** Stops waiting for cancelled consumers that have not settled their deliveries in time. */
-    public void tick(long nowMillis) {
-        awaited.removeIf(left -> left.untilMillis <= nowMillis);
-    }
-
-    /** The next time at which {@link #tick} or the dispatcher has work, or {@link Long#MAX_VALUE}. */
+    /** The next time at which the dispatcher has work, or {@link Long#MAX_VALUE}. */
     public long nextDeadline() {
-        long next = dispatcher instanceof SingleActiveDispatcher single ? single.nextDeadline() : QueueEntry.NEVER;
-        return Math.min(next, awaitedUntilMillis());
-    }
-
-    private long awaitedUntilMillis() {
-        return isAwaiting()
-                ? awaited.stream().mapToLong(Awaited::untilMillis).min().getAsLong()
-                : QueueEntry.NEVER;
+        return dispatcher instanceof SingleActiveDispatcher single ? single.nextDeadline() : QueueEntry.NEVER;
     }
 
     void served(QueueConsumer consumer, long nowMillis) {

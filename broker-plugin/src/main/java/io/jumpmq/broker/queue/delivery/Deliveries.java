@@ -194,7 +194,10 @@ public final class Deliveries implements Claimable {
 
     /** Frees the entry's prefetch slot. */
     private void detach(QueueEntry entry) {
-        QueueConsumer consumer = entry.detach();
+        slotFreed(entry.detach());
+    }
+
+    private void slotFreed(@Nullable QueueConsumer consumer) {
         if (consumer != null) {
             retries.suspects().settled(consumer);
             memory.settled(consumer);
@@ -207,6 +210,7 @@ public final class Deliveries implements Claimable {
     @Override
     public int claim(LogListener.Stored stored, @Nullable QueueConsumer consumer) {
         Delivery delivery = take(stored, consumer);
+        consumers.claimed(consumer);
         return delivery == null ? Resumed.REFUSED : delivery.attempt();
     }
 
@@ -227,10 +231,14 @@ public final class Deliveries implements Claimable {
     public int keep(Delivery delivery, @Nullable QueueConsumer consumer) {
         QueueEntry entry = unacked.take(delivery.position(), delivery.attempt());
         if (entry == null) {
-            return feed.keepBucket(delivery);
+            QueueConsumer before = consumers.predecessors().releaseMissing(delivery);
+            return before == null
+                    ? feed.keepBucket(delivery)
+                    : consumers.predecessors().holdMissing(delivery.position(), consumer == null ? before : consumer);
         } else if (entry.consumer() != consumer) {
             detach(entry);
             entry.attach(consumer);
+            consumers.claimed(consumer);
         }
         return unacked.add(entry);
     }
@@ -247,7 +255,17 @@ public final class Deliveries implements Claimable {
 
     @Override
     public int holdBucket(Resumption.Claim claim, @Nullable QueueConsumer consumer) {
-        return skipped.has(claim.position()) ? Resumed.GONE : feed.holdBucket(claim, consumer);
+        if (skipped.has(claim.position())) {
+            return Resumed.GONE;
+        }
+        return consumers.hasSingleActive() && consumer != null && claim.bucket() != Delivery.NO_BUCKET
+                ? consumers.predecessors().holdMissing(claim.position(), consumer)
+                : feed.holdBucket(claim, consumer);
+    }
+
+    @Override
+    public @Nullable QueueConsumer departed() {
+        return consumers.hasSingleActive() ? consumers.predecessors().departed() : null;
     }
 
     // Settling. A delivery that is not outstanding is ignored.
@@ -426,7 +444,12 @@ public final class Deliveries implements Claimable {
      */
     private @Nullable QueueEntry release(Delivery delivery, @Nullable QueueEntry entry) {
         if (entry == null) {
-            feed.releaseBucket(delivery);
+            QueueConsumer claimant = consumers.predecessors().releaseMissing(delivery);
+            if (claimant == null) {
+                feed.releaseBucket(delivery);
+            } else {
+                slotFreed(claimant);
+            }
         } else {
             detach(entry);
             feed.settled(entry);

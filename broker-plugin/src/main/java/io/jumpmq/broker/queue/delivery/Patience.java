@@ -1,11 +1,10 @@
 package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.stats.RingQueueStatus;
 import java.util.function.LongSupplier;
 
 /**
- * How long a queue of a ring with {@code x-spread-consumers} waits for the next settlement of a consumer that gets no more deliveries.
+ * How long a {@link HandOverPause} waits for the next settlement of the active consumer.
  * It waits twice the longest time that this consumer has recently needed, whether for a long job or for its other queues.
  *
  * <p>That time runs from the consumer's last delivery or settlement to its next settlement. So it omits the time in which a consumer
@@ -42,15 +41,14 @@ final class Patience {
         sinceMillis = nowMillis;
     }
 
-    /** Learns from the consumer's settlements since the last call, and returns whether there were any. */
-    boolean noteSettlements(long nowMillis) {
+    /** Learns from the consumer's settlements since the last call. */
+    void noteSettlements(long nowMillis) {
         boolean hasSettled = settledNow() - settled > 0 && !consumer.noAck();
         settled = settledNow();
         if (hasSettled) {
             remember(Math.min(MAX_MILLIS, nowMillis - sinceMillis), nowMillis);
             sinceMillis = nowMillis;
         }
-        return hasSettled;
     }
 
     /** A similar time renews the memory, so that it has no gap while the consumer keeps its pace. */
@@ -71,18 +69,7 @@ final class Patience {
 
     /** The wait in a {@link HandOverPause}. A consumer that needs more messages before it acknowledges must not run into a timeout. */
     long inPauseMillis(long leastMillis) {
-        return between(leastMillis, 1 + timeoutMillis.getAsLong() / TIMEOUT_DIVISOR);
-    }
-
-    /**
-     * The wait for a consumer that has cancelled. Giving up costs the order here, and the consumer may not have reached this queue's
-     * messages in its buffer yet. So it gets at least the time after which a held message counts as hanging.
-     */
-    long afterCancelMillis() {
-        return between(RingQueueStatus.HELD_MILLIS, timeoutMillis.getAsLong());
-    }
-
-    private long between(long leastMillis, long mostMillis) {
+        long mostMillis = 1 + timeoutMillis.getAsLong() / TIMEOUT_DIVISOR;
         return Math.min(Math.min(MAX_MILLIS, mostMillis), Math.max(leastMillis, 2 * neededMillis));
     }
 }

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves one consumer, until it leaves or another takes over: in a quorum queue, one of higher priority, and on a ring with {@code
- * x-spread-consumers}, the one that {@link Spreading} chooses.
+ * x-spread-consumers}, the one that {@link Spreading} chooses. Another consumer takes over only once the active one has settled all its
+ * deliveries. If the active one leaves before that, {@link Predecessors} holds back its successor.
  */
 public final class SingleActiveDispatcher implements Dispatcher {
     private final boolean allowsTakeover;
@@ -102,7 +103,7 @@ public final class SingleActiveDispatcher implements Dispatcher {
         }
         if (isActiveNew) {
             rule.restart(nowMillis);
-            // A consumer that has resumed with deliveries of an earlier leader stays active.
+            // A consumer that may still work on deliveries of an earlier leader stays active.
             active = active != null && active.unacknowledged() == 0 ? rule.chooseAtOnce(nowMillis) : active;
         } else if (haveConsumersChanged && active != null && active.delivered() == 0 && active.unacknowledged() == 0) {
             active = rule.chooseAgain(active, nowMillis);
@@ -122,16 +123,6 @@ public final class SingleActiveDispatcher implements Dispatcher {
             spreading = place == null ? null : new Spreading(place, consumerTimeoutMillis, onHandOver);
             haveConsumersChanged = true;
         }
-    }
-
-    /** Whether a ring chooses the active consumer. */
-    boolean isSpread() {
-        return spreading != null;
-    }
-
-    /** The patience with the active consumer; null unless a ring chooses it. */
-    @Nullable Patience patience(long nowMillis) {
-        return spreading == null || active == null ? null : spreading.patienceWith(active, nowMillis);
     }
 
     /** See {@link Consumers#isHandingOver}. */

@@ -42,7 +42,7 @@ public record Resumed(
     }
 
     /**
-     * Whether an attempt number stands for a claim to a message that the elastic queue does not have. Such a claim only
+     * Whether an attempt number stands for a claim to a message that the queue does not have. Such a claim only
      * keeps the message's bucket with the claiming consumer, so that no other consumer gets later messages of the key
      * meanwhile. The consumer settles it, or claims it again, like any other delivery. The message itself may still be
      * published and delivered again.

@@ -42,7 +42,8 @@ public record Resumption(
      *
      * @param epoch the {@link Resumed#epoch} of the leader that delivered the message or last granted the claim
      * @param consumer the index of the consumer whose prefetch it counts against, or {@link #NO_CONSUMER}
-     * @param bucket the {@link Delivery#bucket} while the client has not settled it; else {@link Delivery#NO_BUCKET}
+     * @param bucket the {@link Delivery#bucket} while the client has not settled it, or {@link #WHOLE_QUEUE}; else {@link
+     *     Delivery#NO_BUCKET}
      */
     public record Claim(long epoch, long position, int consumer, int bucket) {
         /**
@@ -50,6 +51,12 @@ public record Resumption(
          * left.
          */
         public static final int NO_CONSUMER = -1;
+
+        /**
+         * The {@code bucket} of a single active consumer's delivery that no other consumer may overtake, because it is unsettled or
+         * is about to be requeued. That consumer may have left.
+         */
+        public static final int WHOLE_QUEUE = 0;
 
         /** A claim without a bucket. */
         public Claim(long epoch, long position, int consumer) {
