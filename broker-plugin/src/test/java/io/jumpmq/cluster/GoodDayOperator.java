@@ -83,7 +83,8 @@ final class GoodDayOperator {
                     .filter(one -> name.startsWith(one.objects.prefix))
                     .findAny()
                     .orElseThrow(() -> new AssertionError("a healthy broker has the row " + row));
-            if (stated.contains(application)) {
+            boolean isAccused = row.path("kind").asText().equals("hanging") && application.row.acknowledgesPromptly();
+            if (stated.contains(application) || isAccused) {
                 application.violated("the row " + row.path("kind").asText() + " fails", row.toString());
             } else if (followsAdvice
                     && !application.hasStated

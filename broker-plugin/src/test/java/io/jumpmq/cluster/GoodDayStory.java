@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  * <li>No row fails {@code jumpmq problems}, once the application has stated how long its messages wait.
+ * <li>No worker that acknowledges promptly is called {@code hanging}, also where the application has stated nothing.
  * <li>No key of a ring moves, and the broker refuses nothing.
  * <li>An {@linkplain GoodDayOperator operator} who follows every row's advice to its end loses no confirmed message, also where
  *     the application has stated nothing.

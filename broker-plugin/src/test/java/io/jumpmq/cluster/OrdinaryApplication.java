@@ -47,6 +47,11 @@ final class OrdinaryApplication {
                     .getsMessages(20, ofMinutes(10))
                     .rejectsItsBuffer(),
             row("subscribes to all of a ring's queues", ofMinutes(3)).subscribesToAllQueues(),
+            row("works off the backlog of all queues on one channel", ofMinutes(30))
+                    .subscribesToAllQueues()
+                    .prefetch(250)
+                    .jobs(ofSeconds(2))
+                    .runs(ofMinutes(12), ofMinutes(20)),
 
             // Queues and topologies.
             row("delays its messages in wait queues", ofMinutes(6)).has(Topology.WAIT_QUEUES),
@@ -145,6 +150,11 @@ final class OrdinaryApplication {
     /** Whether one worker finishes a job of each of a ring's queues within the default consumer timeout. */
     boolean canServeAllQueues() {
         return ApplicationObjects.SHARDS * jobMillis < ofMinutes(30).toMillis();
+    }
+
+    /** Whether each worker acknowledges every message within seconds of beginning it, so that nothing looks like a hang. */
+    boolean acknowledgesPromptly() {
+        return jobMillis <= ofSeconds(10).toMillis() && batchSize == 1 && countdownOneIn == 0;
     }
 
     private OrdinaryApplication getsMessages(int count, Duration interval) {

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Follows the jobs of a ring's plain queue from one review to the next. Only a consumer's earliest unsettled delivery is known to
  * have reached a handler, so that one is the consumer's <i>job</i>. It hangs if it stays so for too long, and no worker has extended it.
+ * The consumer's channel may report that even the job {@linkplain WatchedJob still waits}.
  */
 final class ConsumerJobs {
     /** A job may take twice as long as the longest that has completed lately, up to this time. */
@@ -70,7 +71,7 @@ final class ConsumerJobs {
         for (WatchedJob job : jobs.values()) {
             if (hasLeft(job)) {
                 if (onlyAcknowledged && job.isHeld()) {
-                    completed(nowMillis - job.deliveredMillis(), nowMillis);
+                    completed(job.neededMillis(nowMillis), nowMillis);
                 }
             } else if (!next.containsKey(job.position) && !isExtended(job) && job.returned(timeoutMillis)) {
                 next.put(job.position, job);
@@ -82,8 +83,7 @@ final class ConsumerJobs {
                 Math.max(remembersLongJob(nowMillis) ? longJobMillis : HELD_MILLIS, settings.expectedWaitMillis());
         hung = jobs.values().stream()
                 .filter(job -> job.hangs(allowedMillis))
-                .sorted(Comparator.comparingLong((WatchedJob job) -> job.sinceMillis)
-                        .thenComparingLong(job -> job.position))
+                .sorted(Comparator.comparingLong(WatchedJob::sinceMillis).thenComparingLong(job -> job.position))
                 .toList();
     }
 
@@ -173,9 +173,10 @@ final class ConsumerJobs {
         return new Hang(
                 job.key,
                 job.position,
-                job.sinceMillis,
+                job.sinceMillis(),
                 job.consumerTag(),
                 job.isHeld(),
+                job.isBlocked(allowedMillis),
                 job.isPassed(nowMillis) && !standsStill && !isWaitStated,
                 job.deliveries(),
                 again,

@@ -78,6 +78,11 @@ final class DeliveryScan {
         return earliest.values().stream().filter(this::isUnsettled);
     }
 
+    /** The consumers that have deliveries. */
+    Stream<QueueConsumer> holders() {
+        return earliestOfEachConsumer().flatMap(held -> Stream.ofNullable(held.entry.consumer()));
+    }
+
     /** The oldest message among the deliveries that are not their consumer's earliest; null if there is none. */
     @Nullable QueueEntry oldestBuffered() {
         return oldestBuffered != null && isUnsettled(oldestBuffered) ? oldestBuffered.entry : null;

@@ -93,7 +93,8 @@ final class ElasticHangs implements HangDetector {
                 .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
                 .filter(entry -> !unacked.isExtended(entry))
                 .filter(entry -> !extended.contains(entry.consumer()) || ElasticMember.isPassed(entry))
-                .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis));
+                .filter(entry -> !KeyLookup.waitsInPrefetch(entry, minAgeMillis, nowMillis))
+                .filter(entry -> !HangDetector.waitsInLine(entry, minAgeMillis, nowMillis));
     }
 
     private Comparator<QueueEntry> orderOfDelivery(long nowMillis) {
@@ -117,6 +118,7 @@ final class ElasticHangs implements HangDetector {
             QueueConsumer consumer = entry.consumer();
             if (consumer != null
                     && !consumer.mayHangOnSkipped()
+                    && !consumer.channel().hasReachedNone(nowMillis)
                     && stalled.stream().allMatch(consumer::equals)) {
                 firsts.merge(consumer, entry, earlier);
             }

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -63,7 +64,7 @@ sealed interface HangDetector permits ElasticHangs, PlainHangs {
 
     /**
      * Returns one unsettled delivery for each key that is not failing or paused, if it has reached both this age and the
-     * expected wait. It omits the deliveries that are extended, or only wait in the prefetch of a consumer that is working.
+     * expected wait. It omits the deliveries that are extended, or only wait in the prefetch of a consumer or a channel that is working.
      *
      * <p>They are in the order of delivery, also within a millisecond. A consumer with one handler hangs on the first,
      * and has not begun the others.
@@ -72,6 +73,12 @@ sealed interface HangDetector permits ElasticHangs, PlainHangs {
 
     /** The age of a delivery that {@link #find} has returned. */
     long ageMillis(QueueEntry entry, long nowMillis);
+
+    /** Whether a delivery has spent some of this period behind other consumers' deliveries, on a channel that was working. */
+    static boolean waitsInLine(QueueEntry entry, long periodMillis, long nowMillis) {
+        QueueConsumer consumer = entry.consumer();
+        return consumer != null && consumer.channel().hasWaitedWithin(periodMillis, nowMillis);
+    }
 
     /** Returns a test of whether something else than its message may keep a delivery unsettled. */
     Predicate<QueueEntry> mayBeBlameless(long nowMillis);

@@ -166,7 +166,8 @@ final class PlainHangs implements HangDetector {
         return Stream.ofNullable(head())
                 .filter(entry -> ageMillis(entry, nowMillis) >= minAgeMillis)
                 .filter(entry -> !unacked.isExtended(entry))
-                .filter(entry -> !unacked.extendedConsumers().contains(entry.consumer()));
+                .filter(entry -> !unacked.extendedConsumers().contains(entry.consumer()))
+                .filter(entry -> !HangDetector.waitsInLine(entry, minAgeMillis, nowMillis));
     }
 
     @Override
@@ -175,8 +176,8 @@ final class PlainHangs implements HangDetector {
     }
 
     /**
-     * Only a consumer's earliest delivery is to blame. Even that is not if the consumer may hang on a message that is gone, or if
-     * another consumer has stalled on the head, which points to their service.
+     * Only a consumer's earliest delivery is to blame. Even that is not if it waits in its channel's line, if the consumer may hang
+     * on a message that is gone, or if another consumer has stalled on the head, which points to their service.
      */
     @Override
     public Predicate<QueueEntry> mayBeBlameless(long nowMillis) {
@@ -195,6 +196,7 @@ final class PlainHangs implements HangDetector {
             QueueConsumer consumer = entry.consumer();
             return consumer != null
                     && (consumer.mayHangOnSkipped()
+                            || consumer.channel().hasReachedNone(nowMillis)
                             || (stalled != null && !stalled.equals(consumer))
                             || !Objects.equals(firsts.get(consumer), unacked.attemptAt(entry.position())));
         };

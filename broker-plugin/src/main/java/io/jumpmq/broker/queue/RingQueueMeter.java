@@ -5,6 +5,7 @@ import static io.jumpmq.broker.queue.stats.RingQueueStatus.HELD_MILLIS;
 
 import io.jumpmq.broker.queue.HangDetector.Hangs;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.DeliveryControl;
 import io.jumpmq.broker.queue.elastic.balancing.ArrivalTimes;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -23,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ final class RingQueueMeter {
     // How many messages consumers had finished at the last review, and since when they owe another.
     private long finished = -1;
     private long stillSinceMillis = QueueEntry.NEVER;
+
+    /** When a channel last advanced towards this queue's deliveries. */
+    private long channelMovedMillis = Long.MIN_VALUE;
 
     /** Since when the queue has had several messages, and more than those that hang. */
     private long crowdedSinceMillis = QueueEntry.NEVER;
@@ -93,7 +98,10 @@ final class RingQueueMeter {
     void end(DeliveryScan scan, long nowMillis) {
         jobs.review(scan, ring, settings, nowMillis);
         sample(nowMillis);
-        boolean standsStill = crowdedSinceMillis <= nowMillis - LATE_MILLIS && !hasMovedLately(nowMillis);
+        noteTurns(scan, nowMillis);
+        boolean standsStill = crowdedSinceMillis <= nowMillis - LATE_MILLIS
+                && !hasMovedLately(nowMillis)
+                && channelMovedMillis <= nowMillis - LATE_MILLIS;
         RingQueueStatus.Hang hang = jobs.longestHang(scan.head(), standsStill, nowMillis);
         LateMessage late = lateReady(nowMillis);
         // A consumer that passes its job may hold further messages on purpose too.
@@ -106,7 +114,27 @@ final class RingQueueMeter {
         hangs = hang == null ? Hangs.NONE : new Hangs(jobs.unlistedCount(), hang.sinceMillis(), hang.isPassed(), null);
         status = hang == null && late == null
                 ? null
-                : new RingQueueStatus(ring.name(), hang, late, late == null ? null : hotKey(), standsStill);
+                : new RingQueueStatus(
+                        ring.name(),
+                        hang,
+                        late,
+                        late == null ? null : hotKey(),
+                        standsStill,
+                        sharedPrefetch(scan, nowMillis));
+    }
+
+    private void noteTurns(DeliveryScan scan, long nowMillis) {
+        channelMovedMillis = scan.holders()
+                .mapToLong(consumer -> consumer.channel().approachedMillis(nowMillis))
+                .reduce(channelMovedMillis, Math::max);
+    }
+
+    /** See {@link RingQueueStatus#prefetch}. */
+    private static OptionalInt sharedPrefetch(DeliveryScan scan, long nowMillis) {
+        return scan.holders()
+                .filter(consumer -> consumer.channel().hasBacklog(nowMillis))
+                .mapToInt(QueueConsumer::prefetch)
+                .max();
     }
 
     /** As of the last review. Any thread may call it. */

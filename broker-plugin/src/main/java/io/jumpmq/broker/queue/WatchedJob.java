@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue;
 
+import io.jumpmq.broker.queue.consumer.ChannelReport;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.stats.LateMessage;
 import org.jspecify.annotations.Nullable;
@@ -7,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message that the reviews of {@link ConsumerJobs} have found in a handler. A plain queue is not told of a consumer timeout, which
  * looks like a requeue. So this follows the message through all deliveries that <i>last</i>: those that two reviews have seen.
+ *
+ * <p>A delivery's time does not run while it waits behind the deliveries of its channel's other consumers. It hangs there only while
+ * that channel is stalled, and that leaves no trace.
  */
 final class WatchedJob {
     /** A deployment may interrupt a long job once, so the times of a message's deliveries add up only from this one on. */
@@ -17,7 +21,7 @@ final class WatchedJob {
 
     final long position;
     final byte[] key;
-    final long sinceMillis;
+    private final long firstSeenMillis;
 
     private int deliveries;
     private long earlierMillis;
@@ -34,6 +38,15 @@ final class WatchedJob {
     private long heldMillis;
     private boolean isHeld;
 
+    // When a review first saw that delivery, and whether it waits in its channel's line.
+    private long seenMillis;
+    private boolean isInLine;
+
+    // Since when its channel has been stalled ahead of it, for how long, and the longest such time.
+    private long stalledSinceMillis;
+    private long stalledMillis;
+    private long longestStallMillis;
+
     // How many deliveries its consumer had settled at the last review, and since when it owes one of its others.
     private int settled;
     private boolean wasPassed;
@@ -42,7 +55,7 @@ final class WatchedJob {
     WatchedJob(long position, byte[] key, long nowMillis) {
         this.position = position;
         this.key = key;
-        this.sinceMillis = nowMillis;
+        this.firstSeenMillis = nowMillis;
     }
 
     /** Whether a delivery continues this job. After one that has ended quickly, the message fails instead of hanging. */
@@ -62,16 +75,39 @@ final class WatchedJob {
             deliveries++;
             earlierMillis += heldMillis;
             deliveredMillis = nowMillis;
+            seenMillis = nowMillis;
+            longestStallMillis = 0;
             settled = settledNow;
             wasPassed = false;
         }
-        if (settledNow != settled || (consumer != null && consumer.unacknowledged() == 1)) {
+        if (settledNow != settled
+                || (consumer != null
+                        && (consumer.unacknowledged() == 1 || consumer.channel().isBusyElsewhere(nowMillis)))) {
             owesSinceMillis = nowMillis;
         }
         wasPassed |= settledNow != settled;
         settled = settledNow;
         isHeld = true;
-        lasted(nowMillis - deliveredMillis);
+        if (consumer != null && consumer.channel().hasReachedNone(nowMillis)) {
+            waitsInLine(consumer.channel(), nowMillis);
+        } else {
+            leaveLine();
+            lasted(nowMillis - deliveredMillis);
+        }
+    }
+
+    private void waitsInLine(ChannelReport channel, long nowMillis) {
+        isInLine = true;
+        deliveredMillis = Math.max(deliveredMillis, channel.waitedMillis());
+        heldMillis = 0;
+        stalledMillis = Math.min(channel.stalledMillis(nowMillis), nowMillis - seenMillis);
+        stalledSinceMillis = nowMillis - stalledMillis;
+        longestStallMillis = Math.max(longestStallMillis, stalledMillis);
+    }
+
+    private void leaveLine() {
+        isInLine = false;
+        stalledMillis = 0;
     }
 
     private void lasted(long millis) {
@@ -90,11 +126,17 @@ final class WatchedJob {
             lasted(timeoutMillis);
         }
         isHeld = false;
+        leaveLine();
         return heldMillis > 0;
     }
 
     boolean hangs(long allowedMillis) {
-        return longestMillis >= allowedMillis;
+        return Math.max(longestMillis, stalledMillis) >= allowedMillis;
+    }
+
+    /** Whether it hangs only because its channel is stalled at a delivery of another consumer. */
+    boolean isBlocked(long allowedMillis) {
+        return isInLine && longestMillis < allowedMillis;
     }
 
     /** Whether a redelivery has had all its time. Shorter ones may end because the consumer keeps crashing or being restarted. */
@@ -115,8 +157,14 @@ final class WatchedJob {
         return deliveries;
     }
 
-    long deliveredMillis() {
-        return deliveredMillis;
+    /** The time of its latest delivery in a handler, or of the longest job ahead of it in its channel's line. */
+    long neededMillis(long nowMillis) {
+        return Math.max(nowMillis - deliveredMillis, longestStallMillis);
+    }
+
+    /** When its hang began. The time in a channel's line that moved does not count. */
+    long sinceMillis() {
+        return deliveries > 1 ? firstSeenMillis : isInLine ? stalledSinceMillis : deliveredMillis;
     }
 
     @Nullable String consumerTag() {

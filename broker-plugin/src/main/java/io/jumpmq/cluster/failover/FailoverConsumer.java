@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumption;
@@ -135,6 +136,13 @@ final class FailoverConsumer {
             int returned = Math.min(bytes, bound.windowBytes);
             bound.windowBytes -= returned;
             bound.leader.port.written(owner.loop, bound.number, returned);
+        }
+    }
+
+    void reportProgress(ChannelProgress progress) {
+        Binding bound = serving();
+        if (bound != null) {
+            bound.leader.port.reportProgress(owner.loop, bound.number, progress);
         }
     }
 

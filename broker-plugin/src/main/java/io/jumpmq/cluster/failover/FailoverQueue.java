@@ -6,6 +6,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
@@ -305,6 +306,14 @@ public final class FailoverQueue implements QueuePort {
         FailoverConsumer known = on(from).consumers.get(consumer);
         if (known != null) {
             known.setPrefetch(prefetch);
+        }
+    }
+
+    @Override
+    public void reportProgress(Loop from, long consumer, ChannelProgress progress) {
+        FailoverConsumer known = on(from).consumers.get(consumer);
+        if (known != null) {
+            known.reportProgress(progress);
         }
     }
 

@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
@@ -275,6 +276,14 @@ final class HostedDeliveries {
         int prefetch = in.readInt();
         if (consumer != null) {
             consumer.queue().setPrefetch(loop, consumer.numberAtLeader(), prefetch);
+        }
+    }
+
+    void reportProgress(ByteBuf in) {
+        HostedConsumer consumer = consumers.get(in.readLong());
+        ChannelProgress progress = new ChannelProgress(Numbers.TURNS.read(in), in.readLong());
+        if (consumer != null) {
+            consumer.queue().reportProgress(loop, consumer.numberAtLeader(), progress);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.queue.port.ChannelProgress.Turn;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.DeleteResult.Status;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
@@ -45,6 +46,12 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      * {@code Subscription.worker} (8 bytes each).
      */
     static final int WORKER = 5;
+
+    /**
+     * The id of a lane extension from the origin. It contains a consumer's number (8 bytes), and the turn (1 byte) and the stall (8
+     * bytes) of its {@code ChannelProgress}.
+     */
+    static final int PROGRESS = 6;
 
     /** The protocol version. A node of release 1.1.0 sends no requests for deliveries until it has received this version. */
     static final int PROTOCOL = 8;
@@ -149,6 +156,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
 
     static final Numbers<Cancellation> CANCELLATIONS = new Numbers<>(
             List.of(Cancellation.QUEUE_DELETED, Cancellation.QUEUE_UNREACHABLE, Cancellation.QUEUE_MOVED));
+
+    static final Numbers<Turn> TURNS = new Numbers<>(List.of(Turn.REACHED, Turn.NEXT_WAITS, Turn.ALL_WAIT));
 
     static final Numbers<Status> DELETE_STATUSES = new Numbers<>(
             List.of(Status.DELETED, Status.IN_USE, Status.NOT_EMPTY, Status.MOVING, Status.NO_QUORUM, Status.IN_DOUBT));

@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
@@ -291,6 +292,14 @@ final class OriginLane implements LaneHandler {
         out.writeLong(consumer);
         out.writeInt(prefetch);
         outbox.end();
+    }
+
+    void reportProgress(long consumer, ChannelProgress progress) {
+        if (lane != null) {
+            ByteBuf content = Unpooled.buffer().writeLong(consumer);
+            Numbers.TURNS.write(content, progress.turn());
+            lane.extend(Numbers.PROGRESS, content.writeLong(progress.stalledMillis()));
+        }
     }
 
     void written(long queue, long consumer, int bytes) {

@@ -149,6 +149,7 @@ final class QueueHost implements LaneHandler {
                 // read.
             }
             case Numbers.CONCURRENCY -> deliveries.expectConsumer(content.readLong(), content.readUnsignedShort());
+            case Numbers.PROGRESS -> deliveries.reportProgress(content);
             case Numbers.WORKER -> deliveries.expectWorker(content.readLong(), content.readLong());
             default -> {
                 return false;

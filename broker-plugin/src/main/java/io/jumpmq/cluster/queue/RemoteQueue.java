@@ -5,6 +5,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.DeleteResult;
@@ -186,6 +187,14 @@ final class RemoteQueue implements LeaderPort {
         OriginLane lane = peer.lane(from);
         if (lane != null) {
             lane.setPrefetch(id, consumer, prefetch);
+        }
+    }
+
+    @Override
+    public void reportProgress(Loop from, long consumer, ChannelProgress progress) {
+        OriginLane lane = peer.lane(from);
+        if (lane != null) {
+            lane.reportProgress(consumer, progress);
         }
     }
 

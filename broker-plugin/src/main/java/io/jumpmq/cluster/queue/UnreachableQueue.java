@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.ConsumerExit;
 import io.jumpmq.broker.queue.port.DeleteRequest;
@@ -98,6 +99,9 @@ final class UnreachableQueue implements LeaderPort {
 
     @Override
     public void setPrefetch(Loop from, long consumer, int prefetch) {}
+
+    @Override
+    public void reportProgress(Loop from, long consumer, ChannelProgress progress) {}
 
     @Override
     public void written(Loop from, long consumer, int bytes) {}

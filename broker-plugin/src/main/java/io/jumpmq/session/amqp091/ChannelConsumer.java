@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
@@ -78,6 +79,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     private final ConsumerProgress progress = new ConsumerProgress();
     private final ConsumerProgress progressInTime = new ConsumerProgress();
+
+    private long highestSettledTag;
 
     /** Null unless it states a concurrency above 1. */
     private final @Nullable Handlers ownHandlers;
@@ -167,6 +170,19 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     boolean getsReceipts() {
         return !noAck() && receipts.areGivenBy(queueRecord);
+    }
+
+    void settled(long deliveryTag) {
+        highestSettledTag = Math.max(highestSettledTag, deliveryTag);
+    }
+
+    /** Whether the client has settled a later delivery of this consumer. */
+    boolean hasPassed(long deliveryTag) {
+        return deliveryTag < highestSettledTag;
+    }
+
+    void report(ChannelProgress channelProgress) {
+        queue.reportProgress(loop, number, channelProgress);
     }
 
     boolean isExpelled() {

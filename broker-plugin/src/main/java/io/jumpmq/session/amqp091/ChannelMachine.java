@@ -245,6 +245,7 @@ final class ChannelMachine {
 
     void onTick(long nowMillis) {
         if (isOpen()) {
+            consuming.reportProgress(nowMillis);
             settling.overdue().onTick(nowMillis);
         }
     }

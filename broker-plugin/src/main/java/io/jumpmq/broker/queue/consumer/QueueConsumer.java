@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.consumer;
 
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.MemberOptions;
@@ -88,6 +89,7 @@ public final class QueueConsumer {
     private boolean mayHangOnSkipped;
     private boolean isCancelled;
     private int acknowledgedAttempt;
+    private ChannelReport channel = ChannelReport.NONE;
 
     /** Creates a consumer that belongs to no queue yet. */
     public QueueConsumer(ConsumerEndpoint endpoint, Subscription terms) {
@@ -277,6 +279,15 @@ public final class QueueConsumer {
 
     public void setAcknowledgedAttempt(int attempt) {
         acknowledgedAttempt = attempt;
+    }
+
+    /** What its channel has last reported. */
+    public ChannelReport channel() {
+        return channel;
+    }
+
+    public void noteProgress(ChannelProgress progress, long nowMillis) {
+        channel = channel.next(progress, nowMillis);
     }
 
     public void noteCancelled() {

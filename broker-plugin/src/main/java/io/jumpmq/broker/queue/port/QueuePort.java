@@ -87,6 +87,9 @@ public interface QueuePort extends CreditSource {
      */
     void written(Loop from, long consumer, int bytes);
 
+    /** Reports the progress of a consumer's channel. The report may be lost, because the channel repeats it. */
+    void reportProgress(Loop from, long consumer, ChannelProgress progress);
+
     /**
      * Ends a subscription. What was delivered may still be settled; credit that was not used is gone.
      *

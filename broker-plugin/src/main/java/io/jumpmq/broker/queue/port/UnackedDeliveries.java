@@ -2,7 +2,10 @@ package io.jumpmq.broker.queue.port;
 
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,6 +176,19 @@ public final class UnackedDeliveries<T> {
                 visitor.take(at, delivery);
             }
         }
+    }
+
+    /**
+     * Tests the deliveries, the oldest first, and returns the tag of the first that matches. It returns {@link #nextTag} if none of
+     * the oldest {@code limit} does.
+     */
+    public long findTag(int limit, BiPredicate<Long, ? super T> test) {
+        return LongStream.concat(aside.keySet().stream().mapToLong(Long::longValue), LongStream.range(oldest, next))
+                .filter(this::holds)
+                .limit(limit)
+                .filter(tag -> test.test(tag, Objects.requireNonNull(get(tag))))
+                .findFirst()
+                .orElse(next);
     }
 
     /** Replaces an existing delivery. */

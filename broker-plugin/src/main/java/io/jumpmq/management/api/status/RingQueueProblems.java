@@ -38,8 +38,13 @@ public final class RingQueueProblems {
                     + " cause in its log. Otherwise leave it running: this row has the next step once a redelivery has lasted as long as"
                     + " the queue allows. If several messages hang, check the service behind the consumers.";
 
+    private static final String BLOCKED =
+            "No handler has seen this message, so do not skip it. Follow the row of the queue whose message hangs. If there is none,"
+                    + " stop that consumer's process, by force if necessary, and start it again.";
+
     private static final String LONG_JOBS =
             "If the consumer runs its messages in parallel and they only take long, let it extend each job.";
+    private static final String LOWER_PREFETCH = "A low prefetch limit lets the worker's queues take turns sooner.";
     private static final String MORE_CAPACITY =
             "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
                     + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
@@ -73,6 +78,7 @@ public final class RingQueueProblems {
                 (hang.consumerTag() == null ? "A client" : "A consumer") + " has not acknowledged a message"
                         + (showsKeys ? " of the key " + LateMessageDocument.quoted(hang.key()) : "")
                         + (hang.isPassed() ? ", but goes on with later ones." : "."),
+                hang.isBlocked() ? "Its channel is stalled at an earlier delivery, of another consumer." : "",
                 hang.deliveries() > 1 ? "That message has had " + hang.deliveries() + " deliveries." : "",
                 hang.count() > 1 ? "In all, " + counted(hang.count(), "message") + " hang." : "",
                 isAcute
@@ -89,9 +95,16 @@ public final class RingQueueProblems {
         HungMessage again = hang.again();
         return again == null
                 ? problem.next(
-                        VerdictDocument.sentences(innocent, hang.deliveries() > 1 ? INTERRUPTED : RESTART),
+                        VerdictDocument.sentences(innocent, stepFor(hang)),
                         reading(hang.isHeld() ? "running" : "stuck"))
                 : SkipAdvice.complete(problem, innocent, queue, again, showsKeys);
+    }
+
+    private static String stepFor(Hang hang) {
+        if (hang.isBlocked()) {
+            return BLOCKED;
+        }
+        return hang.deliveries() > 1 ? INTERRUPTED : RESTART;
     }
 
     /** The row for a late message that no other row explains. */
@@ -122,7 +135,7 @@ public final class RingQueueProblems {
                 VerdictDocument.sentences(
                         backlog + (late.isShrinking() ? ", and its backlog shrinks." : "."),
                         waited(late),
-                        status.standsStill() ? "Consumers have finished no message for 30 s." : "",
+                        status.standsStill() ? "Consumers have finished no message for 30 s." : sharedChannel(),
                         hotKey == null ? "" : hot(hotKey)));
         if (late.waitsFor() == Obstacle.DISK) {
             return problem.next(LateMessageDocument.DISK_ADVICE, reading("running"));
@@ -138,12 +151,24 @@ public final class RingQueueProblems {
         String capacity = queue.settings().singleActiveConsumer() ? MORE_WORKERS : MORE_CAPACITY;
         return problem.next(
                 VerdictDocument.sentences(
+                        status.prefetch().orElse(1) == 1 ? "" : LOWER_PREFETCH,
                         hotKey == null
                                 ? capacity
                                 : "No weight splits a key. Make the consumer faster, or publish with a finer key.",
                         late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : "",
                         late.isShrinking() ? "" : innocent),
                 showRing().with("--observed"));
+    }
+
+    private String sharedChannel() {
+        if (status.prefetch().isEmpty()) {
+            return "";
+        }
+        int limit = status.prefetch().getAsInt();
+        return "Its consumer works through the messages of several queues on one channel, "
+                + (limit == 0
+                        ? "without a prefetch limit."
+                        : String.format(Locale.ROOT, "with a prefetch limit of %,d for each.", limit));
     }
 
     private String waited(LateMessage late) {

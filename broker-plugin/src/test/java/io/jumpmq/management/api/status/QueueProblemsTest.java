@@ -36,6 +36,7 @@ import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -162,9 +163,20 @@ class QueueProblemsTest {
     private RingQueueStatus ringStatus() {
         RingQueueStatus.Hang hang = is("hang")
                 ? new RingQueueStatus.Hang(
-                        new byte[1], 0, 0, "worker", !is("returned"), is("passed"), 1 + count("restarted"), again(), 1)
+                        new byte[1],
+                        0,
+                        0,
+                        "worker",
+                        !is("returned"),
+                        false,
+                        is("passed"),
+                        1 + count("restarted"),
+                        again(),
+                        1)
                 : null;
-        return is("hang") || is("late") ? new RingQueueStatus("ring", hang, late(), null, is("standstill")) : null;
+        return is("hang") || is("late")
+                ? new RingQueueStatus("ring", hang, late(), null, is("standstill"), OptionalInt.empty())
+                : null;
     }
 
     private void replaceStatistics(QueueLeader leader) {
