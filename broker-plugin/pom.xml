@@ -853,6 +853,7 @@
                     <include>io/jumpmq/metrics/ChiSquaredTest.java</include>
                     <include>io/jumpmq/oauth/ProviderTest.java</include>
                     <include>io/jumpmq/security/*NameTest.java</include>
+                    <include>io/jumpmq/transport/AnonymousTlsTest.java</include>
                     <include>io/jumpmq/transport/KeyFormatsTest.java</include>
                   </includes>
                 </configuration>

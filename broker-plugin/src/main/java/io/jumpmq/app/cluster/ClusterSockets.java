@@ -7,6 +7,7 @@ import io.jumpmq.cluster.link.ClusterSecret;
 import io.jumpmq.cluster.link.LinkSockets;
 import io.jumpmq.cluster.router.RouterWiring;
 import io.jumpmq.session.SocketBudget;
+import io.jumpmq.transport.AnonymousTls;
 import io.jumpmq.transport.EventLoops;
 import io.jumpmq.transport.RecordBatcher;
 import io.jumpmq.transport.SocketAdmission;
@@ -14,6 +15,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
+import io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,11 @@ public record ClusterSockets(EventLoops all) implements LinkSockets {
     @Override
     public @Nullable Coalescing coalescing(Loop loop) {
         return all.coalescing(loop);
+    }
+
+    @Override
+    public SslContext anonymousTls(boolean isCaller) {
+        return isCaller ? AnonymousTls.shared().client() : AnonymousTls.shared().server();
     }
 
     @Override

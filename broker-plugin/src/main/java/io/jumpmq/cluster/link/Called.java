@@ -30,7 +30,10 @@ final class Called {
                                 + ": enable it on all nodes or on none");
             }
             handshake.out().moveTo(opening.service(), opening.loop());
-            return new Moving(handshake, opening.service());
+            return new Moving(
+                    handshake,
+                    opening.service(),
+                    opening.canEncrypt() && handshake.out().isExposed());
         }
     }
 
@@ -38,7 +41,7 @@ final class Called {
      * The stage in which the socket is moving to the loop that the opening frame has selected. The connecting node
      * sends nothing meanwhile, except a goodbye if this node stalls for too long.
      */
-    record Moving(Handshake handshake, Service service) implements Stage {
+    record Moving(Handshake handshake, Service service, boolean encrypts) implements Stage {
         @Override
         public int maxFrameBytes() {
             return Handshake.MAX_FRAME_BYTES;
@@ -50,10 +53,10 @@ final class Called {
         }
 
         Stage goOn() {
-            handshake.say(FrameType.ACCEPTED, frame -> frame.writeByte(Opening.VERSION));
-            if (handshake.isTls()) {
-                handshake.out().secure();
-            }
+            handshake.say(
+                    FrameType.ACCEPTED,
+                    frame -> frame.writeByte(Opening.VERSION).writeBoolean(encrypts));
+            handshake.encrypt(encrypts);
             return new AwaitingHello(handshake, service);
         }
     }

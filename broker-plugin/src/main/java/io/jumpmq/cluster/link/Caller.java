@@ -17,7 +17,7 @@ final class Caller {
      * @param called the expected node; null to accept any
      */
     static Stage begin(Handshake handshake, Service service, int loop, @Nullable NodeId called) {
-        Opening opening = new Opening(Opening.VERSION, Opening.VERSION, service, loop, handshake.isTls());
+        Opening opening = new Opening(Opening.VERSION, Opening.VERSION, service, loop, handshake.isTls(), true);
         handshake.say(FrameType.OPENING, opening::write);
         return new AwaitingAcceptance(handshake, service, called);
     }
@@ -35,9 +35,7 @@ final class Caller {
             Fields.require(
                     content.isReadable() && content.readUnsignedByte() == Opening.VERSION,
                     "the peer chose an unsupported protocol version");
-            if (handshake.isTls()) {
-                handshake.out().secure();
-            }
+            handshake.encrypt(content.isReadable() && content.readBoolean());
             handshake.say(FrameType.HELLO, frame -> {
                 handshake.self().write(frame);
                 Fields.writeUuid(frame, called == null ? null : called.value());

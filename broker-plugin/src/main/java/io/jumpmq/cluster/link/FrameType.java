@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 enum FrameType {
     /** The connecting node's first frame, which is never encrypted: see {@link Opening}. */
     OPENING(0),
-    /** The agreed protocol version. TLS, if it is used, starts after this frame. */
+    /** The agreed protocol version, and whether the link is encrypted. TLS, if it is used, starts after this frame. */
     ACCEPTED(1),
     /** From the connecting node: its identity, the node that it expects, and a nonce. */
     HELLO(2),

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the cluster has a secret, each end proves that it knows the secret by sending an HMAC of its role and the
  * earlier frames. Those frames contain both nonces, both nodes' identities, their cluster and the version, so a proof
- * cannot be replayed in another handshake, or reflected to its sender. The connecting node proves first, so that a
- * listening node gives strangers nothing from which to guess the secret.
+ * cannot be replayed in another handshake, or reflected to its sender. They also contain the choice of encryption, so a
+ * third party cannot switch it off. The connecting node proves first, so that a listening node gives strangers nothing
+ * from which to guess the secret.
  */
 final class Handshake {
     static final int MAX_FRAME_BYTES = 4 << 10;
@@ -40,6 +41,7 @@ final class Handshake {
     private final LinkOutput out;
     private final NodeIdentity self;
     private final MessageDigest said;
+    private Encryption encryption = Encryption.NONE;
     private byte[] digest = {};
 
     Handshake(Credentials credentials, LinkOutput out) {
@@ -65,6 +67,14 @@ final class Handshake {
         return credentials.isTls();
     }
 
+    /** Starts mutual TLS if this node has a certificate, and otherwise anonymous TLS if both nodes have agreed on it. */
+    void encrypt(boolean isAgreed) {
+        if (isTls() || isAgreed) {
+            encryption = isTls() ? Encryption.MUTUAL : Encryption.ANONYMOUS;
+            out.secure(encryption);
+        }
+    }
+
     void writeNonce(ByteBuf frame) {
         byte[] nonce = new byte[NONCE_BYTES];
         credentials.random().nextBytes(nonce);
@@ -87,8 +97,11 @@ final class Handshake {
     }
 
     /** The bytes of which a proof is the HMAC: the digest of the frames so far, and the prover's role. */
-    private byte[] saidTo(Part part) {
+    private byte[] saidTo(Part part) throws LinkException {
         if (digest.length == 0) {
+            if (encryption == Encryption.ANONYMOUS) {
+                said.update(out.acceptorsCertificate());
+            }
             digest = said.digest(); // The digest is fixed at the first proof, and later frames are not added.
         }
         byte[] whose = part.name().getBytes(StandardCharsets.US_ASCII);
@@ -98,7 +111,7 @@ final class Handshake {
                 .array();
     }
 
-    byte[] proof(Part part) {
+    byte[] proof(Part part) throws LinkException {
         byte[] message = saidTo(part);
         ClusterSecret secret = credentials.secret();
         return secret == null ? new byte[0] : secret.proof(message);

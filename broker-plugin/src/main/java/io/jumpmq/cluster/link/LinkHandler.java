@@ -15,11 +15,14 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ScheduledFuture;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateEncodingException;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -326,11 +329,32 @@ final class LinkHandler extends ChannelInboundHandlerAdapter implements LinkOutp
     }
 
     @Override
-    public void secure() {
+    public boolean isExposed() {
+        return links.isExposed();
+    }
+
+    @Override
+    public void secure(Encryption encryption) {
         handOver(); // The frames so far must leave unencrypted.
         context().flush();
-        context().pipeline().addBefore(context().name(), null, new SslHandler(links.tlsEngine(caller != null)));
+        SslHandler tls = encryption == Encryption.MUTUAL
+                ? new SslHandler(links.tlsEngine(caller != null))
+                : links.sockets()
+                        .anonymousTls(caller != null)
+                        .newHandler(context().alloc());
+        context().pipeline().addBefore(context().name(), null, tls);
         context().pipeline().addBefore(context().name(), null, links.sockets().newRecordBatcher());
+    }
+
+    @Override
+    public byte[] acceptorsCertificate() throws LinkException {
+        SSLSession session = context().pipeline().get(SslHandler.class).engine().getSession();
+        try {
+            Certificate[] chain = caller == null ? session.getLocalCertificates() : session.getPeerCertificates();
+            return chain[0].getEncoded();
+        } catch (SSLException | CertificateEncodingException e) {
+            throw new LinkException(Refusal.TLS_FAILED, "TLS handshake failed: " + e.getMessage());
+        }
     }
 
     @Override

@@ -21,8 +21,14 @@ interface LinkOutput {
     /** Moves the socket to the loop for this service and index. {@link LinkMachine#moved} is then called there. */
     void moveTo(Service service, int loop) throws LinkException;
 
+    /** Whether this node accepts connections from other machines. */
+    boolean isExposed();
+
     /** Starts TLS for everything that is written and read from now on. */
-    void secure();
+    void secure(Encryption encryption);
+
+    /** The certificate of the accepting node, as this end sees it. It is known once an encrypted frame has arrived. */
+    byte[] acceptorsCertificate() throws LinkException;
 
     /** Admits a peer that has proven its identity, or refuses it if another live process has the same one. */
     void admit(NodeIdentity peer) throws LinkException;

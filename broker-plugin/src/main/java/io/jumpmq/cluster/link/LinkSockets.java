@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
+import io.netty.handler.ssl.SslContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,9 @@ public interface LinkSockets {
      * of each read; null if the loop never pauses.
      */
     @Nullable Coalescing coalescing(Loop loop);
+
+    /** The TLS context of one end of a link that is encrypted without configured certificates. */
+    SslContext anonymousTls(boolean isCaller);
 
     /** A handler that joins the decrypted records of a socket read into one buffer. */
     ChannelHandler newRecordBatcher();

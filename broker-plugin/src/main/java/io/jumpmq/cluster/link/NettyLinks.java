@@ -64,6 +64,7 @@ public final class NettyLinks implements Links, AutoCloseable {
     private final Map<Route, Outgoing> outgoing = new ConcurrentHashMap<>();
     private final Set<LinkHandler> connections = ConcurrentHashMap.newKeySet();
     private final List<Channel> listeners = new ArrayList<>();
+    private volatile boolean isExposed;
     private volatile boolean isClosed;
     private volatile @Nullable String incompatibility;
 
@@ -72,8 +73,8 @@ public final class NettyLinks implements Links, AutoCloseable {
      *
      * @param members finds a member's address, or null if it is unknown. Any thread may call it
      * @param secret null if only certificates prove that a node belongs to the cluster
-     * @param tls null for no encryption. Otherwise it must have this node's certificate, and trust only the CAs that
-     *     issue node certificates. Both ends of a link present a certificate
+     * @param tls null if only the secret proves that. Otherwise it must have this node's certificate, and trust only the
+     *     CAs that issue node certificates. Both ends of a link present a certificate
      * @throws IllegalArgumentException if there is neither a secret nor TLS
      */
     public NettyLinks(
@@ -92,13 +93,21 @@ public final class NettyLinks implements Links, AutoCloseable {
     }
 
     /**
-     * Starts to accept connections from other nodes.
+     * Starts to accept connections from other nodes. Unless the address is a loopback address, they are encrypted.
      *
      * @param address port 0 takes a free one
      * @return the port
      * @throws IOException if the address cannot be bound
      */
     public int listen(InetSocketAddress address) throws IOException {
+        return listen(address, address.isUnresolved() || !address.getAddress().isLoopbackAddress());
+    }
+
+    int listen(InetSocketAddress address, boolean isExposed) throws IOException {
+        this.isExposed = isExposed;
+        if (isExposed && tls == null) {
+            sockets.anonymousTls(false); // The first call is slow, so it must not happen on a loop.
+        }
         EventLoop first = sockets.eventLoop(sockets.loops().get(0));
         ChannelFuture bound = new ServerBootstrap()
                 .group(first)
@@ -311,6 +320,10 @@ public final class NettyLinks implements Links, AutoCloseable {
 
     LinkSockets sockets() {
         return sockets;
+    }
+
+    boolean isExposed() {
+        return isExposed;
     }
 
     LivePeers peers() {

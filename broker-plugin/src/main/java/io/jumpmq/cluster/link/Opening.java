@@ -11,8 +11,10 @@ import java.util.List;
  * @param oldest the oldest protocol version that the connecting node speaks
  * @param newest the newest version that it speaks
  * @param loop the index of the accepting node's loop, modulo its number of loops
+ * @param isTls whether the connecting node has a certificate for mutual TLS
+ * @param canEncrypt whether it can use {@link Encryption#ANONYMOUS}. A node of 1.1.0 omits this field
  */
-record Opening(int oldest, int newest, Service service, int loop, boolean isTls) {
+record Opening(int oldest, int newest, Service service, int loop, boolean isTls, boolean canEncrypt) {
     /** The only version of the link protocol so far. */
     static final int VERSION = 1;
 
@@ -24,7 +26,10 @@ record Opening(int oldest, int newest, Service service, int loop, boolean isTls)
 
     void write(ByteBuf out) {
         out.writeInt(MAGIC).writeByte(oldest).writeByte(newest);
-        out.writeByte(SERVICES.indexOf(service)).writeShort(loop).writeBoolean(isTls);
+        out.writeByte(SERVICES.indexOf(service))
+                .writeShort(loop)
+                .writeBoolean(isTls)
+                .writeBoolean(canEncrypt);
     }
 
     static Opening read(ByteBuf in) throws LinkException {
@@ -45,6 +50,12 @@ record Opening(int oldest, int newest, Service service, int loop, boolean isTls)
                     Refusal.INCOMPATIBLE_VERSION,
                     "the accepting node does not support service " + service + ": upgrade it");
         }
-        return new Opening(oldest, newest, SERVICES.get(service), in.readUnsignedShort(), in.readBoolean());
+        return new Opening(
+                oldest,
+                newest,
+                SERVICES.get(service),
+                in.readUnsignedShort(),
+                in.readBoolean(),
+                in.isReadable() && in.readBoolean());
     }
 }

@@ -52,7 +52,7 @@ class HandshakeTest {
         talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
         assertThat(caller.end).isNull();
         assertThat(caller.open().told).isEmpty();
-        assertThat(caller.isSecure).isFalse();
+        assertThat(caller.encryption).isEqualTo(called.encryption).isEqualTo(Encryption.NONE);
         assertThat(called.link).isNotNull();
     }
 
@@ -92,9 +92,34 @@ class HandshakeTest {
     @Test
     void tlsStartsBeforeEitherNodeSendsItsIdentity() {
         talk(conversation.of(ONE, null), conversation.of(TWO, null), Service.CONSENSUS, TWO.node());
-        assertThat(caller.isSecure).isTrue();
-        assertThat(called.isSecure).isTrue();
+        assertThat(caller.encryption).isEqualTo(called.encryption).isEqualTo(Encryption.MUTUAL);
         assertThat(called.link).isNotNull();
+    }
+
+    @Test
+    void aNodeThatOtherMachinesCanReachEncryptsWithoutCertificates() {
+        called.isExposed = true;
+        talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
+        assertThat(caller.encryption).isEqualTo(called.encryption).isEqualTo(Encryption.ANONYMOUS);
+        assertThat(caller.link).isNotNull();
+    }
+
+    @Test
+    void aRelayWithItsOwnCertificateIsRefused() {
+        called.isExposed = true;
+        caller.certificate = new byte[] {2};
+        talk(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
+        expectRefusal(Refusal.WRONG_SECRET, "different cluster secrets");
+    }
+
+    @Test
+    void aRelayCannotSwitchEncryptionOff() {
+        called.isExposed = true;
+        conversation.begin(with(ONE), with(TWO), Service.CONSENSUS, TWO.node());
+        caller.sent.setBoolean(caller.sent.writerIndex() - 1, false);
+        conversation.run();
+        assertThat(called.encryption).isEqualTo(Encryption.NONE);
+        expectRefusal(Refusal.WRONG_SECRET, "different cluster secrets");
     }
 
     @Test

@@ -108,7 +108,9 @@ final class LinkConversation {
         @Nullable LinkException end;
 
         boolean isEndedByPeer;
-        boolean isSecure;
+        Encryption encryption = Encryption.NONE;
+        byte[] certificate = {1};
+        boolean isExposed;
         boolean isStuck;
         int ignored;
         int failures;
@@ -165,8 +167,18 @@ final class LinkConversation {
         }
 
         @Override
-        public void secure() {
-            isSecure = true;
+        public boolean isExposed() {
+            return isExposed;
+        }
+
+        @Override
+        public void secure(Encryption started) {
+            encryption = started;
+        }
+
+        @Override
+        public byte[] acceptorsCertificate() {
+            return certificate;
         }
 
         @Override

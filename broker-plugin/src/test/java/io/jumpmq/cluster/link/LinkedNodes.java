@@ -31,6 +31,9 @@ final class LinkedNodes implements AutoCloseable {
     /** The addresses of all nodes. */
     final Map<NodeId, Member> members = new ConcurrentHashMap<>();
 
+    /** Whether the nodes that start from now on behave as if other machines could reach them. */
+    boolean areExposed;
+
     private final List<Node> nodes = new ArrayList<>();
     private final Queue<Throwable> defects = new ConcurrentLinkedQueue<>();
 
@@ -67,7 +70,7 @@ final class LinkedNodes implements AutoCloseable {
                 links.serve(service, new LaneAcceptor(served, (peer, on) -> new Echo(on)));
             }
             InetAddress here = InetAddress.getLoopbackAddress();
-            int bound = links.listen(new InetSocketAddress(here, port));
+            int bound = links.listen(new InetSocketAddress(here, port), areExposed);
             members.put(self.node(), new Member(self.node(), "n" + id, here.getHostAddress(), bound, "1.0"));
         }
 

@@ -14,18 +14,25 @@ import io.jumpmq.transport.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
+import org.apache.commons.io.input.TeeInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Links over real sockets. */
 @Tag("slow")
@@ -90,6 +97,42 @@ class NettyLinksTest {
         assertThat(lane.peer()).isEqualTo(other.self);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEavesdropperReadsNothingFromNodesThatOtherMachinesCanReach(boolean areExposed) throws Exception {
+        nodes.areExposed = areExposed;
+        Node one = nodes.start(1, 0, "secret", null);
+        Node other = nodes.start(2, 0, "secret", null);
+        InetAddress here = InetAddress.getLoopbackAddress();
+        ByteArrayOutputStream overheard = new ByteArrayOutputStream();
+        try (ServerSocket relay = new ServerSocket(0, 1, here)) {
+            LaneEventQueue near = new LaneEventQueue();
+            Loop loop = one.loops.catalogLoop();
+            one.links.open(here.getHostAddress(), relay.getLocalPort(), loop, near);
+            try (Socket caller = relay.accept();
+                    Socket called = new Socket(here, other.port())) {
+                relay(caller, called, overheard);
+                relay(called, caller, overheard);
+                near.expect("loop-0");
+                loop.submit(text -> near.lane.send(LaneRecorder.text(text)), "a confidential order");
+                near.expect("a confidential order");
+            }
+        }
+        assertThat(overheard.toString(StandardCharsets.ISO_8859_1).contains("a confidential order"))
+                .isEqualTo(!areExposed);
+    }
+
+    private static void relay(Socket from, Socket to, OutputStream copy) {
+        new Thread(() -> {
+                    try {
+                        new TeeInputStream(from.getInputStream(), copy).transferTo(to.getOutputStream());
+                    } catch (IOException closed) {
+                        // The test has ended.
+                    }
+                })
+                .start();
+    }
+
     @Test
     void certificatesAloneAdmitANode(@TempDir Path directory) throws Exception {
         TestCertificate authority = TestCertificate.authority(directory, "authority");
@@ -114,7 +157,7 @@ class NettyLinksTest {
         TestCertificate authority = TestCertificate.authority(directory, "authority");
         Node node = nodes.start(1, 0, null, tls(TestCertificate.of(directory, "node", 10), authority));
         ByteBuf opening = Unpooled.buffer().writeInt(0).writeByte(FrameType.OPENING.code());
-        new Opening(Opening.VERSION, Opening.VERSION, Service.CONSENSUS, 0, true).write(opening);
+        new Opening(Opening.VERSION, Opening.VERSION, Service.CONSENSUS, 0, true, true).write(opening);
         ByteBuf goodbye = Unpooled.buffer().writeInt(0).writeByte(FrameType.GOODBYE.code());
         Fields.writeText(goodbye.writeByte(Refusal.SILENCE.code()), "missed heartbeats");
         try (CapturedLog log = new CapturedLog("jumpmq.cluster");
