@@ -12,15 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** An elastic queue with a delivery limit detects outages, and the list of problems says what becomes of its messages. */
 class LimitInOutageTest extends KeyScenario {
     private static final String POLICY = "policies/%2F/detection";
-    private static final String BOUND = "Once a message has failed for an hour";
 
     @AfterEach
     void clearPolicy() {
         api.delete(POLICY);
-    }
-
-    private static void setDetection(boolean isOn) {
-        api.put(POLICY, "{\"pattern\": \"^job\", \"definition\": {\"outage-detection\": " + isOn + "}}");
     }
 
     @ParameterizedTest
@@ -34,12 +29,8 @@ class LimitInOutageTest extends KeyScenario {
         worker.basicConsume(
                 queue, false, (tag, got) -> worker.basicReject(got.getEnvelope().getDeliveryTag(), true), tag -> {});
 
-        await().untilAsserted(() -> assertThat(api.get("problems").text()).contains("resume by themselves", BOUND));
-        setDetection(true);
-        await().untilAsserted(() -> assertThat(api.get("problems").text())
-                .contains("resume by themselves")
-                .doesNotContain(BOUND));
-        setDetection(false);
+        await().untilAsserted(() -> assertThat(api.get("problems").text()).contains("resume by themselves"));
+        api.put(POLICY, "{\"pattern\": \"^job\", \"definition\": {\"outage-detection\": false}}");
         await().untilAsserted(() ->
                 assertThat(api.get("problems").text()).contains("Outage detection is off, so every failure counts"));
         worker.queueDelete(queue);

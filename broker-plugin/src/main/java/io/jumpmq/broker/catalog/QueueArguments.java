@@ -188,8 +188,8 @@ public final class QueueArguments {
     }
 
     /**
-     * Bad messages in an idle queue look like an outage. Users who have set a limit expect them to reach it, so an outage
-     * then excuses a message only for a while, unless they have asked for outage detection.
+     * Poison at the head of every key looks like an outage. Users who have set a limit expect later messages to pass it, so the
+     * queue then tests an outage with those, unless they have asked for outage detection.
      */
     private RetrySettings.Incidents incidents(OptionalInt ownLimit) {
         Object detection = value(QueueSetting.OUTAGE_DETECTION);

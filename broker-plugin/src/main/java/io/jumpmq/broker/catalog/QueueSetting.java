@@ -201,7 +201,7 @@ public enum QueueSetting {
             option(OPTION_TRUTH).since(CatalogFeature.TENANTS).policy(POLICY).fits(Fit.ELASTIC),
             "If true, the queue detects when all keys fail. It then slows its deliveries, and does not count failures towards the delivery limit."
                     + " The default is true for the type 'elastic', and for any elastic queue with a delivery limit."
-                    + " If you set a limit but not this argument, a message's failures count again once it has failed for an hour."),
+                    + " If you set a limit but not this argument, the queue also tests an outage with a key's later message."),
     CONSUMER_TIMEOUT(
             "consumer-timeout",
             uncompared(limits(0, MAX_MILLIS, "consumer timeout")).policy(LOWER_UNLESS_ZERO),

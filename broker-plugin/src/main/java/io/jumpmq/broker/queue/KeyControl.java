@@ -264,6 +264,11 @@ public final class KeyControl {
         search(idsOf(key).get(0), key, position - 1, 0, expecting(position, receiver));
     }
 
+    /** Finds the first message after a position of the elastic queue's key with this id. */
+    void findAfter(long id, byte[] key, long position, Receiver<Found> receiver) {
+        search(id, key, position, 0, receiver);
+    }
+
     private static Receiver<Found> expecting(long position, Receiver<Found> receiver) {
         return found -> {
             boolean isOther = found.message != null

@@ -8,6 +8,7 @@ import io.jumpmq.broker.queue.backlog.PriorityBacklog;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.backlog.SharedBodies;
+import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.dedup.Deduplication;
 import io.jumpmq.broker.queue.delay.DelayBacklog;
 import io.jumpmq.broker.queue.delay.DelayFeed;
@@ -28,6 +29,7 @@ import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.forward.Forwarding;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.retry.LaterMessages;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.settings.QueueSettings;
@@ -36,7 +38,10 @@ import io.jumpmq.broker.queue.stats.Failures;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.Sum;
+import io.jumpmq.broker.queue.stored.LogListener;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of a plain, an elastic or a holding queue, and connects them. */
@@ -131,7 +136,8 @@ final class QueueAssembly {
     }
 
     private QueueParts connect(QueueSettings settings, Backlog ready, Feed feed) {
-        Retries retries = new Retries(name, settings, ready, storage, consumers::resume, consumers, output);
+        Retries retries =
+                new Retries(name, settings, ready, storage, consumers::resume, consumers, new Later(), output);
         HangDetector hangs = ready instanceof BucketBacklog buckets
                 ? new ElasticHangs(buckets, unacked, retries, settings)
                 : new PlainHangs(ready, unacked, retries, settings);
@@ -185,6 +191,24 @@ final class QueueAssembly {
         deadLetters.send();
         parts.feed().followUp(parts.deliveries(), nowMillis);
         forwarding.retry(nowMillis);
+    }
+
+    private final class Later implements LaterMessages {
+        @Override
+        public void find(long keyId, byte[] key, long after, Consumer<Optional<LogListener.Stored>> receiver) {
+            new KeyControl(parts)
+                    .findAfter(keyId, key, after, found -> receiver.accept(Optional.ofNullable(found.message())));
+        }
+
+        @Override
+        public boolean isGated(long position) {
+            return gate.holds(position);
+        }
+
+        @Override
+        public void deliver(QueueConsumer consumer, QueueEntry entry, long nowMillis) {
+            parts.deliveries().deliver(consumer, entry, nowMillis);
+        }
     }
 
     private void died(QueueEntry entry) {

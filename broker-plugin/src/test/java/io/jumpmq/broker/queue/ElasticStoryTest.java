@@ -62,8 +62,12 @@ class ElasticStoryTest {
         Seeds.from(1, 100)
                 .run(
                         LimitStory::new,
-                        counts -> assertThat(
-                                        List.of(LimitStory.OUTAGES, LimitStory.FALSE_OUTAGES, LimitStory.FEW_POISON))
+                        counts -> assertThat(List.of(
+                                        LimitStory.OUTAGES,
+                                        LimitStory.LOOKAHEADS,
+                                        LimitStory.FALSE_OUTAGES,
+                                        LimitStory.DEEP_POISON,
+                                        LimitStory.FEW_POISON))
                                 .allMatch(event -> counts.of(event) > 0));
     }
 

@@ -15,6 +15,8 @@ final class Attempts {
         /** The attempt does not count towards the delivery limit, because of its outcome. */
         RETURN,
         FAILURE,
+        /** A failure of a message that a false outage has kept beyond the time of its last retry. Its next is due at once. */
+        OVERDUE_FAILURE,
         /** The attempt does not count, because an outage could explain it. */
         EXCUSED,
         /** The attempt does not count, and the retry waits for the end of an outage. */
@@ -24,7 +26,7 @@ final class Attempts {
         DEAD_LETTER;
 
         boolean isFailure() {
-            return this == FAILURE || this == PAUSE;
+            return this == FAILURE || this == OVERDUE_FAILURE || this == PAUSE;
         }
 
         boolean isExcused() {
@@ -65,17 +67,19 @@ final class Attempts {
         boolean isLastFailure = isFailure && requeue.isLastAttempt(entry);
         boolean isLast = isLastFailure || (countsTimeout && key.timeouts + 1 >= MAX_TIMEOUTS);
 
-        Outage.Excuse excuse = outages.failed(key, entry, requeue.recipient() == Recipient.GET, isLast, nowMillis);
-        boolean isExcusable = retry.incidents().excusesAfter(nowMillis - key.sinceMillis);
-        if (isExcusable && excuse == Outage.Excuse.WAIT) {
+        boolean isOverdue = requeue.haveRetriesEnded(retry, nowMillis - key.sinceMillis);
+        Outage.Excuse excuse =
+                outages.failed(key, entry, requeue.recipient() == Recipient.GET, isLast, isOverdue, nowMillis);
+        if (excuse == Outage.Excuse.WAIT) {
             return Cost.WAIT_FOR_SERVICE;
-        } else if (isExcusable && excuse == Outage.Excuse.RETRY && isFailure) {
+        } else if (excuse == Outage.Excuse.RETRY && isFailure) {
             return Cost.EXCUSED;
         }
         key.timeouts += countsTimeout ? 1 : 0;
         // The user has not set the limit on timeouts, so reaching it must not drop a message.
         boolean wouldDropUnasked = !isLastFailure && settings.deadLetterExchange() == null;
-        return charge(entry, isFailure, isLast, retry.pausesAtLimit() || wouldDropUnasked);
+        Cost cost = charge(entry, isFailure, isLast, retry.pausesAtLimit() || wouldDropUnasked);
+        return cost == Cost.FAILURE && excuse == Outage.Excuse.DISPROVED ? Cost.OVERDUE_FAILURE : cost;
     }
 
     private void countReturn(QueueEntry entry, Requeue requeue) {

@@ -22,6 +22,8 @@ final class Outage {
     /** What an outage means for a failed attempt. The later constants excuse more. */
     enum Excuse {
         NONE,
+        /** The message is overdue, and the {@link Lookahead} has shown that no outage explains its failures. */
+        DISPROVED,
         /** An outage could explain the failure, so it does not count. The retry has its usual delay. */
         RETRY,
         /** The failure does not count, and the retry waits for the end of the outage. */
@@ -32,8 +34,10 @@ final class Outage {
      * A failed attempt.
      *
      * @param isLast whether the message is given up unless the attempt is excused
+     * @param isOverdue whether its retries would have ended by now without an outage; see {@link Lookahead}
      */
-    record Failure(long keyId, boolean isGet, boolean isLast, long deliveredMillis, long nowMillis) {}
+    record Failure(
+            long keyId, boolean isGet, boolean isLast, boolean isOverdue, long deliveredMillis, long nowMillis) {}
 
     private final KeyTable keys;
     private final OutageEvidence evidence = new OutageEvidence();
@@ -62,6 +66,9 @@ final class Outage {
 
     /** When the retry that serves as a probe for gets is due; see {@link #dueMillis}. */
     private long getProbeMillis = Long.MIN_VALUE;
+
+    /** Null until the {@link Lookahead} needs it. */
+    private Lookahead.@Nullable Progress lookahead;
 
     /** Creates the outage of a whole queue. */
     Outage(OutageGate gate, KeyTable keys) {
@@ -94,6 +101,11 @@ final class Outage {
 
     FailureBudget budget() {
         return budget;
+    }
+
+    Lookahead.Progress lookahead() {
+        lookahead = lookahead == null ? new Lookahead.Progress() : lookahead;
+        return lookahead;
     }
 
     // Deliveries and their outcomes.
@@ -136,7 +148,9 @@ final class Outage {
             }
             answered(failure.deliveredMillis, failure.nowMillis);
         }
-        if (isOn && !failure.isGet) {
+        if (failure.isOverdue && evidence.isDisproved(marks)) {
+            return Excuse.DISPROVED;
+        } else if (isOn && !failure.isGet) {
             return Excuse.WAIT;
         }
         return isOn || streak.hasEnoughKeys() || isUndecided || isEarly ? Excuse.RETRY : Excuse.NONE;
@@ -182,6 +196,9 @@ final class Outage {
         }
         boolean endsOutage = isOn || (isEnabled && evidence.ofGets().isOutage());
         evidence.succeeded(marks, deliveredMillis);
+        if (marks != null) {
+            lookahead = null; // The later messages that have failed may be as healthy as this one.
+        }
         if (budget.isProbing() && (hasRecovered || budget.isEmpty())) {
             budget.rise(nowMillis);
         } else if (budget.isProbing()) {
@@ -193,6 +210,11 @@ final class Outage {
             releaseWithheld();
             shortenDelays(nowMillis);
         }
+    }
+
+    /** Notes that the latest success was the {@link Lookahead}'s. */
+    void disprove() {
+        evidence.disprove();
     }
 
     /** Notes a get's or a shovel's acknowledgement. In the consumers' outage it frees one key, so that they can empty the queue. */

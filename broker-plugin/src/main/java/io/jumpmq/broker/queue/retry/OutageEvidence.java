@@ -95,6 +95,9 @@ final class OutageEvidence {
      */
     private long successesAtRecovery;
 
+    /** The number of successes when a key's later message last succeeded while all first messages failed. */
+    private long successesAtDisproof;
+
     Streak ofConsumers() {
         return ofConsumers;
     }
@@ -110,7 +113,7 @@ final class OutageEvidence {
             key.successesAtFirstFailure = successes;
             key.firstDeliveredMillis = deliveredMillis;
         }
-        if (streak.isOutage() || isKnownToBeBad(key)) {
+        if (streak.isOutage() || isDisproved(key) || isKnownToBeBad(key)) {
             return;
         } else if (!streak.hasEnoughKeys()) {
             if (streak.keys.isEmpty()) {
@@ -131,6 +134,16 @@ final class OutageEvidence {
     private boolean isKnownToBeBad(Marks key) {
         return successes - key.successesAtFirstFailure >= MIN_KEYS
                 && Arrays.stream(succeededFromMillis).allMatch(millis -> millis >= key.firstDeliveredMillis);
+    }
+
+    /** Notes that the latest success directly followed a failure, so that the service was working when the keys failed. */
+    void disprove() {
+        successesAtDisproof = successes;
+    }
+
+    /** Whether a key has failed both before and after such a success, and none has recovered since. Call it after {@link #failed}. */
+    boolean isDisproved(Marks key) {
+        return key.successesAtFirstFailure < successesAtDisproof;
     }
 
     /**

@@ -109,10 +109,11 @@ final class Outages {
      * Counts a failed attempt, and returns whether an outage excuses it.
      *
      * @param isLast whether the message is given up unless the attempt is excused
+     * @param isOverdue see {@link Outage.Failure}
      */
-    Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, long nowMillis) {
+    Excuse failed(KeyState key, QueueEntry entry, boolean isGet, boolean isLast, boolean isOverdue, long nowMillis) {
         Outage.Failure failure =
-                new Outage.Failure(key.id, isGet, isLast, deliveredMillis(entry, nowMillis), nowMillis);
+                new Outage.Failure(key.id, isGet, isLast, isOverdue, deliveredMillis(entry, nowMillis), nowMillis);
         Tenant tenant = ready.tenantOf(entry);
         TenantOutage own = tenant == null ? null : byTenant.computeIfAbsent(tenant, this::create);
         boolean isFirstAttempt = key.outage == null && !isGet;
@@ -181,6 +182,20 @@ final class Outages {
             changed(own);
         }
         return hadOutage && !hasOutage(own);
+    }
+
+    /** Notes that the {@link Lookahead} has chosen the message that was just {@link #acknowledged}. */
+    void disprove(QueueEntry entry) {
+        queue.disprove();
+        TenantOutage own = find(entry);
+        if (own != null) {
+            own.outage.disprove();
+        }
+    }
+
+    /** The outage that holds back a failing key: the whole queue's if there is one. */
+    Outage of(KeyState key) {
+        return queue.isOn() || key.outage == null ? queue : key.outage;
     }
 
     private boolean hasOutage(@Nullable TenantOutage own) {

@@ -28,6 +28,11 @@ public record Requeue(
         return entry.deliveryCount() >= deliveryLimit;
     }
 
+    /** Whether the queue {@linkplain Lookahead looks ahead}, and all retries that the limit allows take no longer than this. */
+    boolean haveRetriesEnded(RetrySettings retry, long failingMillis) {
+        return retry.looksAhead() && retry.retriesFitInto(failingMillis, deliveryLimit);
+    }
+
     /** Whether a consumer has failed several deliveries with one nack, which does not say which of them is bad. */
     boolean isBatchFailure(RetrySettings retry) {
         return how == Settlement.NACK && count > 1 && recipient == Recipient.CONSUMER && retry.failsNacks();

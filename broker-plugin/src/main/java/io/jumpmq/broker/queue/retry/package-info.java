@@ -7,7 +7,8 @@
  *   <li>{@link OrderlyStops} keeps what a stopping consumer hands back off the list of stuck keys.
  *   <li>{@link Suspects} finds the message or the tenant that crashes consumers.
  *   <li>The queue and each of its tenants have an {@link Outage}. Its {@link OutageEvidence} decides whether a failure
- *       counts, and its {@link FailureBudget} how fast messages leave.
+ *       counts, and its {@link FailureBudget} how fast messages leave. The {@link Lookahead} tells it from poison at the
+ *       head of every key.
  * </ul>
  */
 @NullMarked

@@ -41,31 +41,23 @@ public record RetrySettings(
      * @param limitsTimeouts whether a message reaches the delivery limit at its second timeout
      * @param probesOutages whether the queue only sends probes during an outage, and counts no failures
      * @param hasJitter whether delays vary, so that keys which have failed together are not retried together
-     * @param limitsExcuses whether a message's failures count even in an outage, once it has failed for {@link
-     *     #MAX_EXCUSED_MILLIS}
+     * @param looksAhead whether the queue tests an outage with a key's later message, once the retries of the key's first
+     *     message would have ended
      */
     public record Incidents(
             boolean timesOutMessages,
             boolean limitsTimeouts,
             boolean probesOutages,
             boolean hasJitter,
-            boolean limitsExcuses) {
+            boolean looksAhead) {
         /** The number of different keys that must fail in a row to show an outage. */
         public static final int OUTAGE_KEYS = 5;
 
-        /** Longer than most outages, and about as long as the retries that the default delivery limit allows. */
-        public static final long MAX_EXCUSED_MILLIS = 3_600_000;
-
         public static final Incidents NONE = new Incidents(false, false, false, false);
 
-        /** Settings under which an outage excuses failures for as long as it lasts. */
+        /** Settings under which an outage lets no message pass an earlier one of its key. */
         public Incidents(boolean timesOutMessages, boolean limitsTimeouts, boolean probesOutages, boolean hasJitter) {
             this(timesOutMessages, limitsTimeouts, probesOutages, hasJitter, false);
-        }
-
-        /** Whether an outage still excuses a message that has been failing for this long. */
-        public boolean excusesAfter(long failingMillis) {
-            return !limitsExcuses || failingMillis < MAX_EXCUSED_MILLIS;
         }
     }
 
@@ -99,6 +91,26 @@ public record RetrySettings(
     public long delayMillis(int failures, int earlierDelays) {
         double factor = multiplier == LINEAR ? Math.max(1, failures) : Math.pow(multiplier, earlierDelays);
         return Math.min(maxMillis, (long) (minMillis * factor));
+    }
+
+    /** Whether the queue may test an outage with a key's later message. A limit that pauses keys never lets one pass. */
+    public boolean looksAhead() {
+        return incidents.looksAhead && !pausesAtLimit;
+    }
+
+    /** Whether the delays of this many retries, without jitter, fit into a duration. */
+    public boolean retriesFitInto(long millis, long retries) {
+        long left = millis;
+        long previous = -1;
+        for (int done = 0; done < retries && left >= 0 && isEnabled(); done++) {
+            long delay = delayMillis(done + 1, done);
+            if (delay == previous) {
+                return left / (retries - done) >= delay;
+            }
+            left -= delay;
+            previous = delay;
+        }
+        return left >= 0;
     }
 
     /**
