@@ -41,11 +41,15 @@ final class Resumptions {
     private record Joining(
             Resumption.Consumer resumed, LocalConsumer consumer, List<Long> numbers, int index, boolean hasClaims) {}
 
-    /** After a hand-over, one leader has served several consumers, but only the last can still hold deliveries. */
+    /**
+     * After a hand-over, one leader has served several consumers, but only the last can still hold deliveries. One with automatic
+     * acknowledgement hands over only to a higher priority.
+     */
     private static final Comparator<Joining> LAST_SERVED = Comparator.<Joining>comparingLong(
                     one -> one.resumed.servedEpoch())
             .thenComparing(Joining::hasClaims)
-            .thenComparingInt(one -> one.resumed.terms().priority());
+            .thenComparingInt(one -> one.resumed.terms().priority())
+            .thenComparing(one -> one.resumed.terms().noAck());
 
     private final QueueContext context;
     private final QueueRecord queue;
@@ -209,6 +213,9 @@ final class Resumptions {
             long number = consumers.replace(resumed.replaces(), one.from, resumed);
             if (number == Resumed.REFUSED) {
                 LocalConsumer consumer = new LocalConsumer(loop, one.from, resumed.terms(), resumed.subscriber());
+                if (resumed.servedEpoch() >= 0) {
+                    consumer.consumer().noteServedByEarlierLeader();
+                }
                 joining.add(new Joining(resumed, consumer, numbers, numbers.size(), claiming.contains(numbers.size())));
             }
             numbers.add(number);

@@ -340,7 +340,7 @@ final class Settlements {
     }
 
     private int bucketOf(Held held) {
-        if (owner.queue.record().settings().singleActiveConsumer()) {
+        if (!owner.queue.record().isElastic()) {
             return held.consumer == null ? Delivery.NO_BUCKET : Resumption.Claim.WHOLE_QUEUE;
         }
         return held.how == null ? held.bucket : Delivery.NO_BUCKET;

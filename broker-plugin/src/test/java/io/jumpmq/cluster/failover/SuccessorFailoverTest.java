@@ -7,6 +7,7 @@ import static io.jumpmq.cluster.failover.RecordingClient.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.value.FieldTable;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,6 +152,30 @@ class SuccessorFailoverTest extends FailoverScenario {
         first.ackAll();
         next.awaitDeliveries(2);
         assertThat(next.bodies()).isEqualTo(numbers(2, 4));
+    }
+
+    /** Without its history, the new leader would take the consumer for an unused one, and prefer the higher priority. */
+    @Test
+    void aConsumerWithAutomaticAcknowledgementKeepsASpreadQueueAtANewLeader() {
+        declareFor(Change.MOVE);
+        RecordingClient setup = connect();
+        FieldTable spread = FieldTable.of(Map.of("x-spread-consumers", true));
+        setup.call(
+                new Method.ExchangeDeclare("ring", "x-consistent-hash", false, true, false, false, false, spread),
+                Method.ExchangeDeclareOk.class);
+        setup.call(new Method.QueueBind(Q, "ring", "1", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        RecordingClient first = connect().consume(Q, 0, true);
+        fill(1);
+        RecordingClient preferred = connect().join(Q, Map.of("x-priority", 1));
+        cluster.run(10_000);
+
+        apply(Change.MOVE);
+        cluster.run(10_000);
+        fill(1);
+        cluster.run(1_000);
+
+        assertThat(first.deliveries).hasSize(2);
+        assertThat(preferred.deliveries).isEmpty();
     }
 
     @Test

@@ -55,6 +55,7 @@ public final class QueueConsumer {
     private boolean needsCredit;
 
     private int delivered;
+    private boolean wasServedByEarlierLeader;
 
     /** The number of its deliveries that are not yet acknowledged or requeued. */
     private int unacknowledged;
@@ -170,6 +171,15 @@ public final class QueueConsumer {
     /** How many messages it has received in total. The counter may wrap around. */
     public int delivered() {
         return delivered;
+    }
+
+    public void noteServedByEarlierLeader() {
+        wasServedByEarlierLeader = true;
+    }
+
+    /** Whether it may still work on a message. With automatic acknowledgement, that is so from its first delivery on. */
+    public boolean mayBeWorking() {
+        return noAck ? delivered != 0 || wasServedByEarlierLeader : unacknowledged > 0;
     }
 
     public int windowBytes() {

@@ -104,8 +104,8 @@ public final class SingleActiveDispatcher implements Dispatcher {
         if (isActiveNew) {
             rule.restart(nowMillis);
             // A consumer that may still work on deliveries of an earlier leader stays active.
-            active = active != null && active.unacknowledged() == 0 ? rule.chooseAtOnce(nowMillis) : active;
-        } else if (haveConsumersChanged && active != null && active.delivered() == 0 && active.unacknowledged() == 0) {
+            active = active != null && !active.mayBeWorking() ? rule.chooseAtOnce(nowMillis) : active;
+        } else if (haveConsumersChanged && active != null && active.delivered() == 0 && !active.mayBeWorking()) {
             active = rule.chooseAgain(active, nowMillis);
         }
         if (active != null) {

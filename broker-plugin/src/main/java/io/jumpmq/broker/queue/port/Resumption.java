@@ -53,8 +53,8 @@ public record Resumption(
         public static final int NO_CONSUMER = -1;
 
         /**
-         * The {@code bucket} of a single active consumer's delivery that no other consumer may overtake, because it is unsettled or
-         * is about to be requeued. That consumer may have left.
+         * The {@code bucket} of a plain queue's delivery to a consumer, if it is unsettled or is about to be requeued. That consumer
+         * may have left. Only a queue with a single active consumer reads it, and lets no other consumer overtake the delivery.
          */
         public static final int WHOLE_QUEUE = 0;
 
