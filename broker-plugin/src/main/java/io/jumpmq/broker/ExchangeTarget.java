@@ -35,6 +35,7 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
     private final Publisher publisher;
     private final boolean isCopy;
     private final Function<Delivery, Message> prepare;
+    private final Predicate<QueueRecord> needsKey;
     private final QueueTarget queues;
     private final Routing routing = new Routing();
     private final Routing rerouting = Routing.uncounted();
@@ -49,6 +50,15 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
      */
     public ExchangeTarget(
             Firehose firehose, @Nullable Pacing pacing, boolean isCopy, Function<Delivery, Message> prepare) {
+        this(firehose, pacing, isCopy, prepare, ExchangeTarget::hashesRoutingKey);
+    }
+
+    private ExchangeTarget(
+            Firehose firehose,
+            @Nullable Pacing pacing,
+            boolean isCopy,
+            Function<Delivery, Message> prepare,
+            Predicate<QueueRecord> needsKey) {
         this.broker = firehose.broker();
         this.vhost = firehose.vhost();
         this.firehose = firehose;
@@ -56,8 +66,14 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
         this.publisher = broker.routers().publisher(broker, vhost, firehose.from(), expectsConfirm -> null);
         this.isCopy = isCopy;
         this.prepare = prepare;
+        this.needsKey = needsKey;
         this.queues = new QueueTarget(
                 firehose.from(), broker.catalog(), broker.routers().routes(broker), pacing, this);
+    }
+
+    /** The target of an operator's move. The messages keep their keys in any queue, since they may be moved back. */
+    static ExchangeTarget ofMove(Firehose firehose, Function<Delivery, Message> prepare) {
+        return new ExchangeTarget(firehose, null, /* isCopy= */ true, prepare, queue -> true);
     }
 
     @Override
@@ -87,13 +103,12 @@ public final class ExchangeTarget implements Transfer.Target, QueueTarget.Sender
     }
 
     /**
-     * Restores the routing key of a message that the default exchange has routed to an elastic queue, which would
+     * Restores the routing key of a message that the default exchange has routed to a queue that needs it. An elastic queue would
      * otherwise take its own name for the key of every message. A key that was itself only a queue's name is not
      * restored, so that such a message stays in order with those that clients send to the new name.
      */
     private Message withOwnKey(Message routed, Message original, RouteBuffer<QueueRecord> targets) {
-        boolean losesKey = routed.exchange().equals(VirtualHost.DEFAULT_EXCHANGE)
-                && anyMatch(targets, ExchangeTarget::hashesRoutingKey);
+        boolean losesKey = routed.exchange().equals(VirtualHost.DEFAULT_EXCHANGE) && anyMatch(targets, needsKey);
         return losesKey && !namesQueue(original)
                 ? new Message(routed.exchange(), original.routingKey(), routed.header(), routed.body())
                 : routed;

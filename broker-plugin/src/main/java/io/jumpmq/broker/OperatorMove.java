@@ -47,7 +47,7 @@ final class OperatorMove implements Transfer.Listener {
         this.move = move;
         this.done = done;
         this.counters = firehose.broker().counters().channels(loop, firehose.vhost());
-        ExchangeTarget target = new ExchangeTarget(firehose, null, /* isCopy= */ true, this::prepare);
+        ExchangeTarget target = ExchangeTarget.ofMove(firehose, this::prepare);
         this.fetching = new FetchingSource(loop, queue, source);
         this.transfer = new Transfer(fetching, target, move.count(), this);
     }

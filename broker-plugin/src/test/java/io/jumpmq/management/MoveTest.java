@@ -102,6 +102,33 @@ class MoveTest {
     }
 
     @Test
+    void messagesKeepTheirKeysOnTheirWayThroughAClassicQueue() throws Exception {
+        channel.queueDeclare("elastic", true, false, false, Map.of("x-queue-type", "elastic"));
+        publish("k.1", "k.2");
+        String how = "{\"exchange\":\"amq.default\",\"routing_key\":\"%s\",\"count\":2}";
+        move(how.formatted("elastic"));
+        api.post("queues/%2f/elastic/move", how.formatted("to")).expect(200);
+        api.post("queues/%2f/to/move", how.formatted("elastic")).expect(200);
+
+        List<String> keys = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            keys.add(channel.basicGet("elastic", true).getEnvelope().getRoutingKey());
+        }
+        assertThat(keys).containsExactlyInAnyOrder("k.1", "k.2");
+    }
+
+    @Test
+    void aMoveStopsAtAMessageThatTheDefaultExchangeWouldReturnToItsQueue() throws Exception {
+        channel.basicPublish("", "from", null, new byte[0]);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+
+        JsonNode answer = move("{\"exchange\":\"amq.default\",\"count\":10}");
+
+        assertThat(answer.path("moved").asInt()).isZero();
+        assertThat(answer.path("stopped").asText()).contains("back to this queue");
+    }
+
+    @Test
     void messagesAreMovedInOrderWithTheirProperties() throws Exception {
         publish("k.1", "k.2", "k.3");
         JsonNode answer = move("{\"exchange\":\"x\",\"count\":2}");

@@ -94,8 +94,16 @@ public final class MoveResources {
         if (key != null && !ShortString.fits(key)) {
             throw HttpError.badRequest("a routing key must not exceed 255 bytes");
         }
-        return new Move(
-                vhost, exchange, key, (int) count, call.user().name(), message -> objection(call, exchange, message));
+        Function<Message, @Nullable String> objection = message -> key == null && returns(call, message)
+                ? "its routing key would take it back to this queue: name the destination queue as the routing key"
+                : objection(call, exchange, message);
+        return new Move(vhost, exchange, key, (int) count, call.user().name(), objection);
+    }
+
+    /** Whether the default exchange would route a message to the queue that it is taken from. */
+    private static boolean returns(Call call, Message message) {
+        return message.exchange().equals(VirtualHost.DEFAULT_EXCHANGE)
+                && message.routingKeyText().equals(call.at("name"));
     }
 
     /** Why the user's topic permissions forbid publishing this message to the exchange; null if they allow it. */
