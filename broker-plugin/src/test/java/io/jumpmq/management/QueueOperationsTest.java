@@ -91,7 +91,8 @@ class QueueOperationsTest extends KeyScenario {
     void aPauseOfAQueueOrKeyEndsAfterItsDuration() throws Exception {
         declareRetrying(true);
         assertThat(queues(0, "pause work --all --for 2h")).startsWith("The queue is paused for 2h.");
-        assertThat(queues(0, "pause work k0 --for 1d")).isEqualTo("The key is paused for 1d.\n");
+        assertThat(queues(0, "pause work k0 --for 1d"))
+                .isEqualTo("The key is paused for 1d.\nNo message has this key now.\n");
         assertThat(api.get(QUEUE).json().path("resumes_in_milliseconds").asLong())
                 .isBetween(7_000_000L, 7_200_100L);
         assertThat(api.get(KEYS + "stuck")

@@ -310,7 +310,7 @@ class TenantOperationsTest extends KeyScenario {
         send("a/b", "orders/7", "1");
         send("a/b", "orders/8", "2");
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
-        assertThat(queues(65, "pause work orders/7")).contains("has seen no tenant 'orders'", "--tenant");
+        assertThat(queues(65, "pause work orders/7")).contains("has seen no tenant 'orders'", "TENANT/KEY");
         queues(0, "pause work orders/7 --tenant a/b");
         assertThat(queues(0, "stuck work")).contains("a%2Fb/orders/7");
         assertThat(drain("work")).containsExactly("2");

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.http.ManagementClient;
+import io.jumpmq.cli.http.ManagementException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +27,17 @@ record PauseVerbs(QueuesCommand command, String queue) {
     void pauseKey(String key) {
         ObjectNode body = withDuration(command.keyField(key));
         command.client().post(command.keysPath(queue, "pause"), body);
-        command.print(KeyVerbs.ok(), "The key is paused" + period() + ".\n");
+        command.print(KeyVerbs.ok(), "The key is paused" + period() + ".\n" + idleNote(key));
+    }
+
+    /** A hint at a mistyped key. The pause does not depend on it, so any other failure gives none. */
+    private String idleNote(String key) {
+        try {
+            command.client().get(command.keysPath(queue, "first") + "?" + command.keyQuery(key));
+            return "";
+        } catch (ManagementException e) {
+            return e.document().path("error").asText().equals("no_message") ? "No message has this key now.\n" : "";
+        }
     }
 
     /** Resumes the queue, and mentions its paused keys, which the operator may have meant. */

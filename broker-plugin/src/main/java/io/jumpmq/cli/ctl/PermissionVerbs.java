@@ -59,10 +59,16 @@ final class PermissionVerbs {
         String name = arguments.get(0);
         ctl.banner("Setting topic permissions on \"" + arguments.get(1) + '"' + forUser(ctl, name));
         UserVerbs.require(ctl, name);
+        String path = ManagementClient.path("topic-permissions", ctl.vhost, name);
         ctl.client()
-                .put(
-                        ManagementClient.path("topic-permissions", ctl.vhost, name),
-                        Map.of("exchange", arguments.get(1), "write", arguments.get(2), "read", arguments.get(3)));
+                .put(path, Map.of("exchange", arguments.get(1), "write", arguments.get(2), "read", arguments.get(3)));
+        ctl.console().flush();
+        ctl.client()
+                .get(path)
+                .valueStream()
+                .filter(set -> set.path("exchange").asText().equals(arguments.get(1)) && set.has("warning"))
+                .forEach(set -> ctl.console()
+                        .printError("Warning: " + set.path("warning").asText()));
     }
 
     private static void clearTopics(CtlCommand ctl, List<String> arguments) {

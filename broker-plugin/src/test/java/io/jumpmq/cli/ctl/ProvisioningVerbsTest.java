@@ -9,6 +9,7 @@ import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.Api;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -91,6 +92,19 @@ class ProvisioningVerbsTest {
         assertThat(ctl(0, "list_topic_permissions", "-p", "50%")).contains("amq.topic");
         ctl(0, "clear_topic_permissions", "-p", "50%", "guest");
         assertThat(ctl(0, "list_topic_permissions", "-p", "50%")).doesNotContain("amq.topic");
+    }
+
+    @Test
+    void aTopicPermissionThatRestrictsNothingGetsAWarning() {
+        ctl(0, "add_vhost", "topics");
+        String line = "ctl --uri http://127.0.0.1:%d set_topic_permissions -p topics guest %s a b";
+        Function<String, String> warning = exchange -> CommandLineRun.of(
+                        line.formatted(broker.managementPort(), exchange).split(" "))
+                .err();
+
+        assertThat(warning.apply("amq.direct")).contains("'amq.direct' is not a topic exchange");
+        assertThat(warning.apply("typo")).contains("until a topic exchange 'typo' is declared");
+        assertThat(warning.apply("amq.topic")).isEmpty();
     }
 
     @Test

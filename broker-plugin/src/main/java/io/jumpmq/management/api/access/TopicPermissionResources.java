@@ -1,6 +1,8 @@
 package io.jumpmq.management.api.access;
 
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -66,7 +68,26 @@ public final class TopicPermissionResources {
                         .filter(which)
                         .toList(),
                 permitted -> permitted.user + '\0' + permitted.vhost + '\0' + permitted.exchange,
-                TopicPermissionResources::document);
+                this::withWarning);
+    }
+
+    /** The document of a permission, with a warning if it restricts nothing. */
+    private Map<String, @Nullable Object> withWarning(Permitted permitted) {
+        Map<String, @Nullable Object> map = document(permitted);
+        VirtualHost vhost = node.broker().catalog().vhost(permitted.vhost);
+        ExchangeRecord exchange = vhost == null ? null : vhost.exchange(permitted.exchange);
+        if (exchange == null) {
+            map.put(
+                    "warning",
+                    "this topic permission restricts nothing until a topic exchange '" + permitted.exchange
+                            + "' is declared");
+        } else if (!exchange.isTopic()) {
+            map.put(
+                    "warning",
+                    "this topic permission restricts nothing, because '" + permitted.exchange
+                            + "' is not a topic exchange");
+        }
+        return map;
     }
 
     private static List<Permitted> of(User user) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Checks the keys that operators give for a queue whose keys are known as {@code TENANT/KEY}. */
 final class TenantKeys {
     private static final String FORM =
-            "its keys are known as TENANT/KEY, or /KEY without a tenant. Give that form, or the tenant separately (--tenant)";
+            "its keys are known as TENANT/KEY, or /KEY without a tenant: give the key in that form";
 
     private TenantKeys() {}
 
