@@ -227,7 +227,7 @@ const scenarios = {
       await form.getByLabel('Destination', {exact: true}).fill(queue);
       await form.getByLabel('Weight').fill(String(weight));
       await form.getByRole('button', {name: 'Bind'}).click();
-      await page.getByText(`${queue} is bound.`).waitFor();
+      await page.getByText(`${queue} is bound, and has the weight`).waitFor();
     }
 
     await page.getByRole('link', {name: 'View ring'}).click();
@@ -536,17 +536,18 @@ const scenarios = {
         routing_key: key, payload: key, payload_encoding: 'string', properties: {},
       });
     }
-    form = await choose(page, 'Move messages to another exchange');
-    await form.getByLabel('To exchange').fill('sorting');
+    form = await choose(page, 'Move messages');
+    await form.getByLabel('Destination type').selectOption('exchange');
+    await form.getByLabel('Destination', {exact: true}).fill('sorting');
     await press(form, 'Move…');
     await destroy(page.getByRole('dialog'), 'Move');
     await page.getByText('2 messages moved to sorting; stopped at the next one:').waitFor();
-    await form.getByLabel('To exchange').fill('amq.default');
-    await form.getByLabel('With routing key').fill('archive');
+    await form.getByLabel('Destination type').selectOption('queue');
+    await form.getByLabel('Destination', {exact: true}).fill('archive');
     await form.getByLabel('Messages').fill('1');
     await press(form, 'Move…');
     await destroy(page.getByRole('dialog'), 'Move');
-    await page.getByText('1 message moved to amq.default.').waitFor();
+    await page.getByText('1 message moved to archive.').waitFor();
     const count = async queue => (await api('GET', ['queues', '/', queue])).messages;
     await eventually(async () => assert.deepStrictEqual([await count('letters'), await count('archive')], [1, 3]));
 
@@ -565,7 +566,7 @@ const scenarios = {
     assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).messages, 1);
     await question.getByLabel('Name').fill('letters');
     await purge.click();
-    await page.getByText('Queue letters purged.').waitFor();
+    await page.getByText('1 message purged from letters.').waitFor();
     await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'letters'])).messages, 0));
 
     await ask('Delete…');
@@ -908,27 +909,27 @@ const scenarios = {
     await form.getByLabel('management', {exact: true}).check();
     await form.getByRole('button', {name: 'Add'}).click();
     await page.getByRole('link', {name: 'anna'}).click();
-    form = await unfold(page, 'Set a permission');
+    form = await unfold(page, 'Add a permission');
     await form.getByLabel('Virtual host').selectOption('stage');
     await form.getByLabel('Configure').fill('^anna');
-    await form.getByRole('button', {name: 'Set'}).click();
+    await form.getByRole('button', {name: 'Add'}).click();
     await page.getByRole('table', {name: 'Permissions'}).getByText('^anna').waitFor();
     // Tags change, the password stays.
     form = await unfold(page, 'Change tags and password');
     await form.getByLabel('monitoring').check();
-    await form.getByRole('button', {name: 'Change'}).click();
-    await page.getByText('User anna updated.').waitFor();
+    await form.getByRole('button', {name: 'Save'}).click();
+    await page.getByText('User anna changed.').waitFor();
     assert.deepStrictEqual((await api('GET', ['whoami'], undefined, 'anna:secret')).tags.sort(), ['management', 'monitoring']);
     await window.visit('policies');
-    form = await unfold(page, 'Add or replace a policy');
+    form = await unfold(page, 'Add a policy');
     await form.getByLabel('Virtual host').selectOption('/');
     await form.getByLabel('Name', {exact: true}).fill('short');
     await form.getByLabel('Pattern').fill('^short');
     await form.getByRole('button', {name: 'Add a row'}).click();
     await form.getByLabel('Definition: name').fill('max-length');
     await form.getByLabel('Definition: value').fill('10');
-    await form.getByRole('button', {name: 'Save'}).click();
-    await page.getByText('Policy short saved.').waitFor();
+    await form.getByRole('button', {name: 'Add', exact: true}).click();
+    await page.getByText('Policy short added.').waitFor();
     assert.deepStrictEqual((await api('GET', ['policies', '/', 'short'])).definition, {'max-length': 10});
 
     // Edited, with a hint for each key; the operator's is told by its name.
@@ -937,7 +938,7 @@ const scenarios = {
     });
     await page.getByRole('table', {name: 'Policies', exact: true}).getByText('reject-publish').waitFor();
     await page.getByRole('button', {name: 'Edit short'}).click();
-    assert.strictEqual(await form.getByLabel('Name', {exact: true}).inputValue(), 'short');
+    form = page.getByRole('region', {name: 'Edit policy short'});
     assert.strictEqual(await form.getByLabel('Applies to').inputValue(), 'queues');
     assert.strictEqual(await form.getByLabel('Priority').inputValue(), '3');
     assert.deepStrictEqual(
@@ -956,14 +957,14 @@ const scenarios = {
     const edited = await api('GET', ['policies', '/', 'short']);
     assert.deepStrictEqual(edited.definition, {'max-length': 20, 'message-ttl': 60000, overflow: 'reject-publish'});
     assert.strictEqual(edited.priority, 3);
-    form = await unfold(page, 'Add or replace an operator policy');
+    form = await unfold(page, 'Add an operator policy');
     await form.getByLabel('Name', {exact: true}).fill('tighter');
     await form.getByLabel('Pattern').fill('^short');
     await form.getByRole('button', {name: 'Add a row'}).click();
     await form.getByLabel('Definition: name').fill('max-length');
     await form.getByLabel('Definition: value').fill('5');
-    await form.getByRole('button', {name: 'Save'}).click();
-    await page.getByText('Policy tighter saved.').waitFor();
+    await form.getByRole('button', {name: 'Add', exact: true}).click();
+    await page.getByText('Operator policy tighter added.').waitFor();
     await api('PUT', ['queues', '/', 'short-1'], {});
     await window.visit('queues', '/', 'short-1');
     await unfold(page, 'Details and settings');
@@ -986,7 +987,7 @@ const scenarios = {
     await page.getByRole('button', {name: 'Import…'}).click();
     await page.getByRole('dialog').getByLabel('Name').fill('definitions.json');
     await page.getByRole('dialog').getByRole('button', {name: 'Import'}).click();
-    await page.getByText('definitions.json imported.').waitFor();
+    await page.getByText('definitions.json: Imported').waitFor();
     assert.strictEqual((await api('GET', ['rings', '/', 'exported'])).digest, before.digest);
 
     // What an import leaves out stays on the page. The file is UTF-16, as PowerShell saves it.
@@ -998,7 +999,7 @@ const scenarios = {
     await page.getByRole('dialog').getByRole('button', {name: 'Import'}).click();
     await page.getByText('streams.json was imported only in part.').waitFor();
     await page.getByRole('table', {name: 'Skipped'}).getByText('audit').waitFor();
-    assert.strictEqual(await page.getByText('streams.json imported.').count(), 0);
+    assert.strictEqual(await page.getByText('streams.json: ').count(), 0);
     await window.close();
   },
 
@@ -1023,38 +1024,38 @@ const scenarios = {
     await page.getByRole('heading', {name: 'Data rates'}).waitFor();
     form = await unfold(page, 'Change this virtual host');
     await form.getByLabel('Description').fill('for tests');
-    await press(form, 'Change');
+    await press(form, 'Save');
     await page.locator('.facts div', {hasText: /^Descriptionfor tests$/}).waitFor();
     const vhost = await api('GET', ['vhosts', 'stage']);
     assert.deepStrictEqual([vhost.tags, vhost.default_queue_type, vhost.protected_from_deletion], [['eu', 'qa'], 'quorum', true]);
     await form.getByLabel('Protect from deletion').uncheck();
-    await press(form, 'Change');
+    await press(form, 'Save');
     await page.locator('.facts div', {hasText: /^Protected from deletionno$/}).waitFor();
 
-    form = await unfold(page, 'Set a permission');
+    form = await unfold(page, 'Add a permission');
     await form.getByLabel('User').fill('anna');
-    await press(form, 'Set');
+    await press(form, 'Add');
     await page.getByRole('table', {name: 'Permissions', exact: true}).getByRole('link', {name: 'anna'}).click();
     await page.getByRole('heading', {name: 'anna'}).waitFor();
-    form = await unfold(page, 'Set a topic permission');
+    form = await unfold(page, 'Add a topic permission');
     const topics = page.getByRole('table', {name: 'Topic permissions'});
     for (const exchange of ['amq.topic', 'events']) {
       await form.getByLabel('Virtual host').selectOption('stage');
       await form.getByLabel('Exchange').fill(exchange);
       await form.getByLabel('Write').fill('^{username}');
-      await press(form, 'Set');
-      await topics.getByText(exchange).waitFor();
+      await press(form, 'Add');
+      await topics.getByRole('cell', {name: new RegExp(`^${exchange}`)}).waitFor();
     }
     // Clearing one exchange's topic permission must not lift the restriction on the other.
     await destroy(topics.locator('tr', {hasText: 'events'}), 'Clear…');
     await confirmByName(page, 'stage', 'Clear the topic permission');
-    await topics.getByText('events').waitFor({state: 'detached'});
+    await topics.locator('tr', {hasText: 'events'}).waitFor({state: 'detached'});
     assert.deepStrictEqual(await api('GET', ['topic-permissions']),
         [{user: 'anna', vhost: 'stage', exchange: 'amq.topic', write: '^{username}', read: '.*'}]);
 
     form = await unfold(page, 'Change tags and password');
     await form.getByLabel('impersonator').check();
-    await press(form, 'Change');
+    await press(form, 'Save');
     await page.locator('.badge', {hasText: 'impersonator'}).waitFor();
     const plain = await Window.open(browser);
     await plain.login('anna', 'secret');
@@ -1064,7 +1065,7 @@ const scenarios = {
     assert.strictEqual(await plain.page.locator('#content form').count(), 0, 'a user who is no administrator is offered changes');
     await plain.close();
     await form.getByLabel('No password').check();
-    await press(form, 'Change');
+    await press(form, 'Save');
     await page.getByText('Has no password').waitFor();
 
     await window.visit('vhosts', 'stage');
@@ -1089,7 +1090,7 @@ const scenarios = {
     await window.login();
     await page.getByRole('link', {name: 'Shovels'}).click();
     await page.getByText('No shovels.').waitFor();
-    const form = await unfold(page, 'Add or replace a shovel');
+    const form = await unfold(page, 'Add a shovel');
     const save = async (name, secret) => {
       await form.getByLabel('Name', {exact: true}).fill(name);
       await form.getByRole('group', {name: 'Source'}).getByLabel('Queue or exchange').fill('from');
@@ -1097,8 +1098,8 @@ const scenarios = {
       await destination.getByLabel('User').fill('mover');
       await destination.getByLabel('Password').fill(secret);
       await destination.getByLabel('Queue or exchange').fill('to');
-      await press(form, 'Save');
-      await page.getByText(`Shovel ${name} saved.`).waitFor();
+      await press(form, 'Add');
+      await page.getByText(`Shovel ${name} added.`).waitFor();
     };
     const row = name => page.getByRole('table', {name: 'Shovels'}).locator('tbody tr', {hasText: name});
     await save('archive', password);
@@ -1796,7 +1797,7 @@ const scenarios = {
     }
     await press(await choose(page, 'Purge or delete this queue'), 'Purge…');
     await confirmByName(page, shown, 'Purge the queue');
-    await page.getByText(`Queue ${shown} purged.`).waitFor();
+    await page.getByText(`Queue ${shown} had no ready message`).waitFor();
 
     await window.visit('nodes', node.name);
     const plugins = page.locator('.facts div', {hasText: /^Plugins/}).getByRole('listitem');
@@ -1908,10 +1909,10 @@ const scenarios = {
     await window.visit('limits');
     await destroy(page.locator('tr', {hasText: 'max-queues'}), 'Remove…');
     await destroy(page.getByRole('dialog'), 'Remove');
-    form = await unfold(page, 'Set a user limit');
+    form = await unfold(page, 'Add a user limit');
     await form.getByLabel('User').fill('guest');
     await form.getByLabel('Value').fill('7');
-    await form.getByRole('button', {name: 'Set'}).click();
+    await form.getByRole('button', {name: 'Add'}).click();
     await page.locator('tr', {hasText: /guest.*max-connections.*7/}).waitFor();
     await page.locator('tr', {hasText: 'max-queues'}).waitFor({state: 'detached'});
 

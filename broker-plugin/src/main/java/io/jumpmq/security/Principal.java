@@ -18,6 +18,9 @@ public sealed interface Principal permits User, Token {
     /** Whether it may do this to the queue or exchange with this name. */
     boolean allows(String vhost, Operation operation, String resource);
 
+    /** The regular expression for the names that {@link #allows} accepts; empty if there are none. */
+    String pattern(String vhost, Operation operation);
+
     /** Whether its access to a topic exchange depends on the routing key. */
     boolean restrictsTopics(String vhost, String exchange);
 

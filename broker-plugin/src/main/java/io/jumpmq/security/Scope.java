@@ -49,6 +49,11 @@ public final class Scope {
         return operation == wanted && covers(vhost) && resources.matches(resource, vhost);
     }
 
+    /** The regular expression for the resources that it allows; empty if it is about another operation or virtual host. */
+    Optional<String> pattern(String vhost, Operation wanted) {
+        return operation == wanted && covers(vhost) ? Optional.of(resources.asRegex(vhost)) : Optional.empty();
+    }
+
     /**
      * Whether the scope allows this routing key on a topic exchange. As in RabbitMQ, a scope without a routing key part
      * allows none.

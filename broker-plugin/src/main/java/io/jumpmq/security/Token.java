@@ -3,6 +3,7 @@ package io.jumpmq.security;
 import io.jumpmq.security.Permission.Operation;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The name, tags and permissions that a verified OAuth 2 token grants. It inherits no permissions from a catalog user
@@ -27,6 +28,13 @@ public record Token(String name, Set<String> tags, List<Scope> scopes, long expi
     @Override
     public boolean allows(String vhost, Operation operation, String resource) {
         return scopes.stream().anyMatch(scope -> scope.allows(vhost, operation, resource));
+    }
+
+    @Override
+    public String pattern(String vhost, Operation operation) {
+        return scopes.stream()
+                .flatMap(scope -> scope.pattern(vhost, operation).stream())
+                .collect(Collectors.joining("|"));
     }
 
     @Override

@@ -49,6 +49,12 @@ public record User(
     }
 
     @Override
+    public String pattern(String vhost, Permission.Operation operation) {
+        Permission permission = permissions.get(vhost);
+        return permission == null ? "" : permission.text(operation);
+    }
+
+    @Override
     public boolean restrictsTopics(String vhost, String exchange) {
         return topicPermission(vhost, exchange) != null;
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -39,7 +40,18 @@ public final class Wildcard {
     }
 
     boolean matches(String name, String vhost) {
-        return (namesVhost ? new Wildcard(text.replace(VHOST, literal(vhost))) : this).matches(name);
+        return in(vhost).matches(name);
+    }
+
+    private Wildcard in(String vhost) {
+        return namesVhost ? new Wildcard(text.replace(VHOST, literal(vhost))) : this;
+    }
+
+    /** The same pattern as a regular expression that both Java and JavaScript can read. */
+    String asRegex(String vhost) {
+        return in(vhost).parts.stream()
+                .map(part -> part.replaceAll("[\\\\^$.*+?()\\[\\]{}|]", "\\\\$0"))
+                .collect(Collectors.joining(".*", "^", "$"));
     }
 
     /** Whether a name matches, without substituting a virtual host. */

@@ -49,6 +49,18 @@ class ManagementApiAccessTest extends ManagementApiScenario {
     }
 
     @Test
+    void aUserLearnsItsOwnPermissions() {
+        String user = user("management");
+        api.put("permissions/%2f/" + user, "{\"configure\":\"^$\",\"write\":\"^mine\",\"read\":\".*\"}")
+                .expect(201);
+
+        JsonNode own = api.as(user, "secret").get("whoami/permissions").json();
+
+        assertThat(own.path("vhosts").toString())
+                .isEqualTo("[{\"name\":\"/\",\"configure\":\"^$\",\"write\":\"^mine\",\"read\":\".*\"}]");
+    }
+
+    @Test
     void monitoringDoesNotShowThePoliciesOfAVirtualHostWithoutPermissions() {
         String vhost = Api.unique("v");
         made.add("vhosts/" + vhost);

@@ -33,6 +33,7 @@ class ScopeTest {
     })
     void aScopeMatchesWholeNames(String scope, String vhost, String queue, boolean readable) {
         assertThat(token(scope).allows(vhost, Operation.READ, queue)).isEqualTo(readable);
+        assertThat(queue.matches(token(scope).pattern(vhost, Operation.READ))).isEqualTo(readable);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.jumpmq.management.api;
 
 import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.management.api.access.AccessResources;
+import io.jumpmq.management.api.access.OwnPermissionResources;
 import io.jumpmq.management.api.access.TopicPermissionResources;
 import io.jumpmq.management.api.access.UserLimitResources;
 import io.jumpmq.management.api.cluster.BulkReplicaResources;
@@ -104,6 +105,7 @@ public final class ApiRoutes {
         new BindingResources(node, pauses).addTo(routes);
         new AccessResources(node, withRouters, statistics).addTo(routes);
         new TopicPermissionResources(node).addTo(routes);
+        new OwnPermissionResources().addTo(routes);
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);
         new ParameterResources(node).addTo(routes);

@@ -2,6 +2,7 @@
 
 import { h, newId } from "./dom.js";
 import { choice, textInput } from "./forms.js";
+import { Exact, parseJson, toJson } from "./json.js";
 
 const READERS = {
     text: value => value,
@@ -10,10 +11,7 @@ const READERS = {
         if (value.trim() === "" || !Number.isFinite(number)) {
             throw new Error(`“${value}” is not a number.`);
         }
-        if (Number.isInteger(number) && !Number.isSafeInteger(number)) {
-            throw new Error(`“${value}” is too large a number for a browser: use the command line.`);
-        }
-        return number;
+        return /^-?[1-9]\d*$/.test(value.trim()) ? parseJson(value) : number;
     },
     boolean: value => {
         if (value !== "true" && value !== "false") {
@@ -23,7 +21,7 @@ const READERS = {
     },
     JSON: value => {
         try {
-            return JSON.parse(value);
+            return parseJson(value);
         } catch {
             throw new Error(`“${value}” is not valid JSON.`);
         }
@@ -31,7 +29,7 @@ const READERS = {
 };
 
 function typeOf(value) {
-    return { string: "text", number: "number", boolean: "boolean" }[typeof value] ?? "JSON";
+    return value instanceof Exact ? "number" : ({ string: "text", number: "number", boolean: "boolean" }[typeof value] ?? "JSON");
 }
 
 /**
@@ -91,7 +89,7 @@ export function argumentsEditor(title, offered = {}) {
             row.name.value = name;
             row.tell();
             row.type.value = typeOf(value);
-            row.value.value = typeof value === "object" ? JSON.stringify(value) : String(value);
+            row.value.value = typeof value === "object" ? toJson(value) : String(value);
         }
     };
     return {
@@ -105,7 +103,7 @@ export function argumentsEditor(title, offered = {}) {
         ),
         set,
         value: () => {
-            const all = {};
+            const all = Object.create(null);
             for (const { name, value, type } of rows) {
                 if (name.value === "" && value.value === "") {
                     continue;

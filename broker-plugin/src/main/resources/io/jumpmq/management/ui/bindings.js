@@ -1,11 +1,13 @@
 // Bindings, as the pages of queues and of exchanges show them.
 
+import { may } from "./access.js";
+import { argumentsEditor } from "./arguments.js";
 import { dangerButton } from "./dialogs.js";
 import { h } from "./dom.js";
+import { count } from "./format.js";
 import { choice, field, form, textInput } from "./forms.js";
 import { acceptsUnbind } from "./harm.js";
 import { ignoredNotes } from "./ignored.js";
-import { argumentsEditor } from "./arguments.js";
 import { notice } from "./notices.js";
 import { pairs, table } from "./parts.js";
 import { exchangeHref, href } from "./routes.js";
@@ -43,9 +45,38 @@ export function bindingsTable(view, { caption, side, bindings, weights = false }
             { title: "Type", minor: true, cell: b => (side === "source" ? "exchange" : b.destination_type) },
             { title: weights ? "Weight" : "Routing key", cell: b => h("code", null, b.routing_key) },
             { title: "Arguments", minor: true, cell: b => [pairs(b.arguments), ignoredNotes(b)] },
-            { title: "Actions", cell: b => b.source !== "" && dangerButton("Unbind…", () => unbind(view, b)) },
+            { title: "Actions", cell: b => b.source !== "" && may(b.vhost, b.source, "read") && may(b.vhost, b.destination, "write") && dangerButton("Unbind…", () => unbind(view, b)) },
         ],
     });
+}
+
+export const hasRing = x => (x.type === "x-delayed-message" ? x.arguments["x-delayed-type"] : x.type) === "x-consistent-hash";
+
+/** A destination's weight on a ring, and whether an operator has pinned it. */
+async function placeOnRing(view, vhost, source, type, destination) {
+    const ring = await view.getCurrent(["rings", vhost, source]);
+    const isMeant = one => one.destination === destination && one.destination_type === type;
+    const weight = ring.destinations.find(isMeant)?.weight ?? 0;
+    return { weight, told: `the weight ${count(weight)}${ring.pins.some(isMeant) ? ", which an operator has pinned" : ""}` };
+}
+
+/** Adds a binding, and reports what came of it. A second binding on a ring is refused, because it would not add one. */
+async function bind(view, vhost, source, type, destination, body) {
+    const path = ["bindings", vhost, "e", source, short(type), destination];
+    const isRing = hasRing(await view.getCurrent(["exchanges", vhost, source]));
+    const place = () => placeOnRing(view, vhost, source, type, destination);
+    const before = await (isRing ? place() : view.getCurrent(path));
+    if (before.weight > 0) {
+        throw new Error(`${destination} is on the ring already, with ${before.told}. Change that on the ring's page.`);
+    }
+    await view.send("POST", path, { body });
+    if (isRing) {
+        const { weight, told } = await place();
+        notice(`${destination} is bound, and has ${told}.${weight === 0 ? " It gets no keys." : ""}`, weight === Number(body.routing_key) ? "done" : "problem");
+    } else {
+        notice((await view.get(path)).length > before.length ? `${destination} is bound to ${source}.` : "This binding exists already, so nothing has changed.");
+    }
+    await view.refresh();
 }
 
 /** A form that binds something to an exchange. */
@@ -63,12 +94,8 @@ export function bindTo(view, vhost, exchange, { weights }) {
             args.element,
         ],
         submit: async () => {
-            await view.send("POST", ["bindings", vhost, "e", exchange, short(type.value), destination.value], {
-                body: { routing_key: key.value, arguments: args.value() },
-            });
-            notice(`${destination.value} is bound.`);
+            await bind(view, vhost, exchange, type.value, destination.value, { routing_key: key.value, arguments: args.value() });
             destination.value = "";
-            await view.refresh();
         },
     });
 }
@@ -85,12 +112,6 @@ export function bindFrom(view, vhost, queue) {
             field("Routing key", key, "For a consistent-hash exchange, this is the weight."),
             args.element,
         ],
-        submit: async () => {
-            await view.send("POST", ["bindings", vhost, "e", source.value, "q", queue], {
-                body: { routing_key: key.value, arguments: args.value() },
-            });
-            notice(`Bound to ${source.value}.`);
-            await view.refresh();
-        },
+        submit: () => bind(view, vhost, source.value, "queue", queue, { routing_key: key.value, arguments: args.value() }),
     });
 }

@@ -83,7 +83,7 @@ export function connectionsPage(view) {
         resource: "connections",
         noun: "Connections",
         filter: "Filter by address or client",
-        byVhost: false,
+        inVhost: vhost => ["vhosts", vhost, "connections"],
         columns: CONNECTION_COLUMNS,
         key: c => c.name,
         empty: "No connections.",
@@ -96,7 +96,7 @@ export function channelsPage(view) {
         resource: "channels",
         noun: "Channels",
         filter: "Filter by address or client",
-        byVhost: false,
+        inVhost: vhost => ["vhosts", vhost, "channels"],
         columns: CHANNEL_COLUMNS,
         key: c => c.name,
         empty: "No channels.",
@@ -119,6 +119,7 @@ export function connectionPage(view) {
     const [name] = view.names;
     const what = h("div");
     const channels = h("div");
+    const actions = h("div", { class: "actions" });
     const charts = chartsCard(view, DATA_RATES);
     const close = async () => {
         if (await acceptsClose(view, name)) {
@@ -132,11 +133,12 @@ export function connectionPage(view) {
         charts.element,
         card("Connection", what),
         card("Channels", channels),
-        h("div", { class: "actions" }, dangerButton("Close the connection…", close)),
+        actions,
     );
     view.live(async () => {
         const c = await view.get(["connections", name], charts.query());
         charts.draw(c);
+        patch(actions, (view.has("administrator") || c.user === view.user.name) && dangerButton("Close the connection…", close));
         patch(
             what,
             facts([

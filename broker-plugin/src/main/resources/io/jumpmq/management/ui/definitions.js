@@ -1,24 +1,14 @@
 // Everything that is declared, as a file.
 
+import { vhostChoice } from "./access.js";
+import { download } from "./api.js";
 import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { choice, field, form } from "./forms.js";
+import { field, form } from "./forms.js";
 import { notice } from "./notices.js";
 import { card, table } from "./parts.js";
 
 const EVERYTHING = "";
-
-function save(name, document_) {
-    const url = URL.createObjectURL(new Blob([JSON.stringify(document_, null, 2)], { type: "application/json" }));
-    h("a", { href: url, download: name }).click();
-    // The browser has begun by the next turn.
-    setTimeout(() => URL.revokeObjectURL(url));
-}
-
-function scope() {
-    const names = [...document.getElementById("vhost").options].map(option => option.value).filter(name => name !== "");
-    return choice([[EVERYTHING, "all virtual hosts"], ...names.map(name => [name, `virtual host ${name}`])]);
-}
 
 const path = vhost => (vhost === EVERYTHING ? ["definitions"] : ["definitions", vhost]);
 
@@ -43,6 +33,7 @@ function importReport(name, { complete, summary, skipped, warnings }) {
 }
 
 export function definitionsPage(view) {
+    const scope = () => vhostChoice(view.vhost, { all: "all virtual hosts" });
     const from = scope();
     const to = scope();
     const file = h("input", { type: "file", accept: ".json,application/json", required: true });
@@ -55,7 +46,7 @@ export function definitionsPage(view) {
             form({
                 button: "Download",
                 fields: [field("From", from)],
-                submit: async () => save(`jumpmq-definitions-${new Date().toISOString().slice(0, 10)}.json`, await view.get(path(from.value))),
+                submit: async () => download(`jumpmq-definitions-${new Date().toISOString().slice(0, 10)}.json`, await view.send("GET", path(from.value), { asBytes: true })),
             }),
         ),
         card(
@@ -78,9 +69,9 @@ export function definitionsPage(view) {
                         const report = await view.send("POST", path(to.value), { body: chosen, query: { report: true } });
                         patch(result, importReport(chosen.name, report));
                         if (report.complete) {
-                            notice(`${chosen.name} imported.`);
+                            notice(`${chosen.name}: ${report.summary}`, report.imported.length > 0 ? "done" : "problem");
                         }
-                        await view.vhostsChanged();
+                        await view.refresh();
                     }
                 },
             }),

@@ -1,11 +1,12 @@
 // Exchanges: the list, and one of them.
 
+import { may, vhostChoice } from "./access.js";
 import { argumentsEditor } from "./arguments.js";
-import { bindTo, bindingsTable } from "./bindings.js";
+import { bindingsTable, bindTo, hasRing } from "./bindings.js";
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
 import { count, rate } from "./format.js";
-import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
+import { checkbox, choice, field, folded, form, joined, textInput } from "./forms.js";
 import { acceptsExchangeDeletion } from "./harm.js";
 import { conflictNotes, ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
@@ -14,11 +15,8 @@ import { badges, card, facts, pairs } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { exchangeHref, href } from "./routes.js";
 import { chartsCard, messageRates } from "./traffic.js";
-import { vhostChoice } from "./vhosts.js";
 
 const HASHING = "x-consistent-hash";
-const DELAYED = "x-delayed-message";
-const hasRing = x => (x.type === DELAYED ? x.arguments["x-delayed-type"] : x.type) === HASHING;
 const TYPES = [HASHING, "direct", "fanout", "topic", "headers"];
 const shownName = name => (name === "" ? "(default exchange)" : name);
 
@@ -51,11 +49,11 @@ function features(x) {
 export function exchangesPage(view) {
     view.title("Exchanges");
     listing(view, { resource: "exchanges", noun: "Exchanges", columns: COLUMNS, key: x => JSON.stringify([x.vhost, x.name]) });
-    view.add(folded("Declare an exchange", declareForm(view)));
+    view.add(may(view.vhost, null, "configure") && folded("Declare an exchange", declareForm(view)));
 }
 
 function declareForm(view) {
-    const vhost = vhostChoice(view);
+    const vhost = vhostChoice(view.vhost, { isOffered: one => may(one, null, "configure") });
     const name = textInput({ required: true });
     const type = choice(TYPES, { onchange: () => (hashing.hidden = type.value !== HASHING) });
     attempt(async () => {
@@ -69,7 +67,7 @@ function declareForm(view) {
         ["hash-property", "a property…"],
     ]);
     const hashedName = textInput({ placeholder: "order-id, message_id, …" });
-    const ordered = checkbox("Ordered: weight changes keep each key in order", {});
+    const ordered = checkbox("Ordered: weight changes keep each key in order", { checked: true });
     const hashing = h(
         "fieldset",
         null,
@@ -97,26 +95,19 @@ function declareForm(view) {
             args.element,
         ],
         submit: async () => {
-            const all = args.value();
-            if (type.value === HASHING && algorithm.value !== "") {
-                all["hash-algorithm"] = algorithm.value;
+            const isRing = type.value === HASHING;
+            if (isRing && (hashed.value === "") !== (hashedName.value === "")) {
+                throw new Error(hashed.value === "" ? `Choose under “Hash on” whether ${hashedName.value} is a header or a property.` : "Enter the name of the header or property to hash on.");
             }
-            if (type.value === HASHING && hashed.value !== "") {
-                all[hashed.value] = hashedName.value;
-            }
-            if (type.value === HASHING && ordered.input.checked) {
-                all["x-ordered"] = true;
-            }
-            await view.send("PUT", ["exchanges", vhost.value, name.value], {
-                body: {
-                    type: type.value,
-                    durable: durable.input.checked,
-                    auto_delete: autoDelete.input.checked,
-                    internal: internal.input.checked,
-                    arguments: all,
-                },
-            });
-            notice(`Exchange ${name.value} declared.`);
+            const own = {
+                ...(algorithm.value !== "" && { "hash-algorithm": algorithm.value }),
+                ...(hashed.value !== "" && { [hashed.value]: hashedName.value }),
+                ...(!ordered.input.checked && { "x-ordered": false }),
+            };
+            const flags = { durable: durable.input.checked, auto_delete: autoDelete.input.checked, internal: internal.input.checked };
+            const body = { type: type.value, ...flags, arguments: joined(isRing ? own : {}, args.value()) };
+            const { created } = await view.send("PUT", ["exchanges", vhost.value, name.value], { body });
+            notice(`Exchange ${name.value} ${created ? "declared" : "exists already, so nothing has changed"}.`);
             await view.refresh();
         },
     });
@@ -137,6 +128,7 @@ export function exchangePage(view) {
     const outgoing = h("div");
     const incoming = h("div");
     const bind = h("div");
+    const publish = folded("Publish a message", publishForm(view, vhost, name));
     const links = h("span");
     const charts = chartsCard(view, messageRates("publish_in", "publish_out"));
     view.title(isDefault ? shownName("") : name, links);
@@ -146,11 +138,9 @@ export function exchangePage(view) {
         charts.element,
         card("Outgoing bindings", outgoing, bind),
         card("Incoming bindings", incoming),
-        folded("Publish a message", publishForm(view, vhost, name)),
+        publish,
+        view.may("configure") && !name.startsWith("amq.") && folded("Delete this exchange", deleteForm(view, vhost, name)),
     );
-    if (!isDefault && !name.startsWith("amq.")) {
-        view.add(folded("Delete this exchange", deleteForm(view, vhost, name)));
-    }
     view.live(async () => {
         const exchange = await view.get(["exchanges", vhost, name], charts.query());
         const weights = hasRing(exchange);
@@ -167,7 +157,8 @@ export function exchangePage(view) {
             ]),
         );
         charts.draw(exchange);
-        if (!bind.hasChildNodes() && !isDefault) {
+        publish.hidden = exchange.internal || !view.may("write");
+        if (!bind.hasChildNodes() && !isDefault && view.may("read") && may(vhost, null, "write")) {
             bind.append(folded("Add a binding", bindTo(view, vhost, name, { weights })));
         }
         const [from, to] = await Promise.all(

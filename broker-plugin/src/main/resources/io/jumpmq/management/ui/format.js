@@ -1,5 +1,7 @@
 // Numbers as people read them. The page is in English, whatever the browser's language.
 
+import { Exact } from "./json.js";
+
 const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const FINE = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 const TIME = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
@@ -7,10 +9,10 @@ const DATE_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeSt
 const NONE = "–";
 const NAMES = 4;
 
-const given = value => typeof value === "number" && Number.isFinite(value);
+const given = value => Number.isFinite(value) || value instanceof Exact;
 
 export function count(value) {
-    return given(value) ? WHOLE.format(value) : NONE;
+    return value instanceof Exact ? WHOLE.format(BigInt(`${value}`)) : given(value) ? WHOLE.format(value) : NONE;
 }
 
 export function rate(value) {
@@ -79,6 +81,9 @@ export function dateTime(millis) {
 export function counted(value, noun) {
     return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
+
+/** A text as a sentence. A first word such as `x-max-length` is a name, and keeps its case. */
+export const sentence = text => text.replace(/^[a-z](?=[a-z]*[ :,])/, letter => letter.toUpperCase()).replace(/(?<![.!?])$/, ".");
 
 /** The first few names, and how many more there are. */
 export function someOf(names) {

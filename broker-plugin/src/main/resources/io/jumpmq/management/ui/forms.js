@@ -45,6 +45,37 @@ export function checkbox(label, attributes) {
     return { input, element: h("div", { class: "check" }, input, h("label", { for: id }, label)) };
 }
 
+/**
+ * Fields by name as one part of a form, with `element`, `value()` and `set(values)`. A field comes from `field` or `checkbox`,
+ * or is such a part itself.
+ */
+export function group(parts) {
+    const controls = Object.entries(parts).map(([name, part]) => [name, part.input ?? (part.set ? part : part.querySelector("input, select"))]);
+    const property = control => (control.type === "checkbox" ? "checked" : "value");
+    return {
+        element: Object.values(parts).map(part => part.element ?? part),
+        value: () => Object.fromEntries(controls.map(([name, control]) => [name, control.set ? control.value() : control[property(control)]])),
+        set: values =>
+            controls.forEach(([name, control]) => {
+                if (control.set) {
+                    control.set(values[name] ?? {});
+                } else {
+                    control[property(control)] = values[name] ?? "";
+                    control.dispatchEvent(new Event("change"));
+                }
+            }),
+    };
+}
+
+/** The values of a form's own fields together with those of its rows. Neither may silently replace the other. */
+export function joined(own, rows) {
+    const repeated = Object.keys(own).find(name => Object.hasOwn(rows, name) && rows[name] !== own[name]);
+    if (repeated) {
+        throw new Error(`The row ${repeated} contradicts the fields above it.`);
+    }
+    return { ...own, ...rows };
+}
+
 /** A form that is busy while what it asks for is under way, and says what came of it. */
 export function form({ fields, button, kind = "primary", submit }) {
     const press = h("button", { class: kind }, button);

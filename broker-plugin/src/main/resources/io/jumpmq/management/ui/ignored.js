@@ -1,5 +1,6 @@
 // Notes on settings and policies that have no effect, or a harmful one.
 
+import { sentence } from "./format.js";
 import { warning } from "./parts.js";
 
 /** One warning for each ignored argument or policy key of a queue, exchange, policy, binding or consumer. */
@@ -9,9 +10,6 @@ export function ignoredNotes(object) {
         return warning(setting, `${setting} has no effect:`, `${reason}.`);
     });
 }
-
-/** One of the broker's warnings as a sentence. */
-export const sentence = message => `${message[0].toUpperCase()}${message.slice(1)}.`;
 
 /** The warning for a queue or a policy whose settings turn off at-least-once dead-lettering. */
 export const protectionNote = object => object.warning && warning("protection", "Warning:", sentence(object.warning));

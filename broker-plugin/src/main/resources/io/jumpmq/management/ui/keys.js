@@ -1,8 +1,10 @@
 // What the keys of policies and the arguments of queues mean. The broker has the table of a queue's settings.
 
 const OF_EXCHANGES = {
-    ordered: ["boolean", "Consistent-hash exchanges only: weight changes keep each key in order."],
+    ordered: ["boolean", "Consistent-hash exchanges only: false lets moved keys overtake their older messages instead of waiting."],
     "ordered-timeout": ["number", "Ordered rings only: how long a wait may stall, in milliseconds; 0 means no limit."],
+    "spread-consumers": ["boolean", "Consistent-hash exchanges only: the workers share the ring's queues."],
+    "retire-after": ["number", "Consistent-hash exchanges only: a queue retires after this many milliseconds without a consumer; 0 means never."],
     "alternate-exchange": ["text", "Exchanges only: the exchange that receives unroutable messages."],
 };
 

@@ -13,9 +13,9 @@ const PAGE_SIZES = ["50", "100", "500"];
  *
  * @param resource the API's path of the list
  * @param filter what the field to search by is called
- * @param byVhost whether it is narrowed to the chosen virtual host
+ * @param inVhost the path of the list of one virtual host
  */
-export function listing(view, { resource, byVhost = true, noun, filter: label = "Filter by name", columns, key, empty }) {
+export function listing(view, { resource, inVhost = vhost => [...resource.split("/"), vhost], noun, filter: label = "Filter by name", columns, key, empty }) {
     const state = {
         name: view.query.get("name") ?? "",
         regex: view.query.get("regex") === "true",
@@ -67,14 +67,14 @@ export function listing(view, { resource, byVhost = true, noun, filter: label = 
         change: by => change({ sort: by, reverse: state.sort === by && !state.reverse }),
     };
     view.live(async () => {
-        const path = [...resource.split("/"), ...(byVhost && view.vhost !== "" ? [view.vhost] : [])];
-        const answer = await view.get(path, {
-            page: state.page,
-            page_size: state.size,
-            name: state.name,
-            use_regex: state.name !== "" && state.regex,
-            sort: state.sort,
-            sort_reverse: state.reverse,
+        const path = view.vhost === "" ? resource.split("/") : inVhost(view.vhost);
+        const query = { page_size: state.size, name: state.name, use_regex: state.name !== "" && state.regex, sort: state.sort, sort_reverse: state.reverse };
+        const answer = await view.get(path, { ...query, page: state.page }).catch(error => {
+            if (error.error !== "page_out_of_range") {
+                throw error;
+            }
+            state.page = 1; // The list has become shorter.
+            return view.get(path, { ...query, page: 1 });
         });
         const all = counted(answer.total_count, singular);
         patch(

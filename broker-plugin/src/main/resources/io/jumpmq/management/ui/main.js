@@ -1,5 +1,6 @@
 // Log in, choose the page that the address names, keep it up to date.
 
+import { accessTo, hasTag, loadAccess, may, vhostChoice } from "./access.js";
 import { showAlarms } from "./alarms.js";
 import { ApiError, call, forget, remember, remembered } from "./api.js";
 import { h, inert, patch } from "./dom.js";
@@ -69,14 +70,26 @@ class View {
         this.query = query;
         this.user = user;
         this.vhost = element("vhost").value;
+        // The chosen virtual host as a part of a path.
+        this.scope = this.vhost === "" ? [] : [this.vhost];
         this.left = new AbortController();
         this.problem = h("div", { class: "failure" });
         this.rounds = 0;
         this.update = () => {};
+        this.builtFor = this.#access();
+    }
+
+    #access() {
+        return accessTo(this.names.length === 2 ? this.names[0] : this.vhost);
     }
 
     has(...tags) {
-        return tags.some(tag => this.user.tags.includes(tag));
+        return hasTag(...tags);
+    }
+
+    /** Whether the user has these permissions on the queue or exchange that this page shows. */
+    may(...operations) {
+        return may(...this.names, ...operations);
     }
 
     title(text, ...beside) {
@@ -85,11 +98,16 @@ class View {
     }
 
     add(...nodes) {
-        this.root.append(...nodes);
+        this.root.append(...nodes.filter(Boolean));
     }
 
     get(path, query) {
         return call("GET", path, { query, signal: this.left.signal });
+    }
+
+    /** Reads what a change is based on. The node first catches up with its cluster. */
+    getCurrent(path, query) {
+        return call("GET", path, { query, headers: { "x-catch-up": "true" } });
     }
 
     /** Changes something; not interrupted when the page is left. */
@@ -115,11 +133,6 @@ class View {
         replaceQuery(query);
     }
 
-    /** To be called when a virtual host has come or gone. */
-    vhostsChanged() {
-        return loadVhosts();
-    }
-
     /** Shows the cluster's name in the header. */
     showClusterName(name) {
         showClusterName(name);
@@ -138,7 +151,7 @@ class View {
         const report = (...what) => round === this.rounds && this.#report(...what);
         const late = setTimeout(() => report(`The broker has not answered for ${LATE_SECONDS} s.`), 1000 * LATE_SECONDS);
         try {
-            await Promise.all([this.update(), showAlarms(this, element("alarms"))]);
+            await Promise.all([this.update(), showAlarms(this, element("alarms")), this.#followAccess()]);
             this.#updatedAt = Date.now();
             report(null);
         } catch (error) {
@@ -158,6 +171,14 @@ class View {
         }
         if (round === this.rounds && !this.left.signal.aborted && !document.hidden && refreshes()) {
             this.timer = setTimeout(() => this.refresh(), 1000 * element("refresh").value);
+        }
+    }
+
+    /** Builds the page again if the user's rights to it have changed. */
+    async #followAccess() {
+        await loadAccess(this.left.signal);
+        if (shown === this && this.builtFor !== this.#access()) {
+            show(false);
         }
     }
 
@@ -182,7 +203,7 @@ class View {
 }
 
 function allowed(page) {
-    return !page.tags || page.tags.some(tag => user.tags.includes(tag));
+    return !page.tags || hasTag(...page.tags);
 }
 
 /** Leaves the page shown; a question that it asked must not be answered on another one. */
@@ -206,13 +227,7 @@ function show(focus = true) {
     root.replaceChildren();
     element("stage").className = "";
     shown = new View(root, names, query);
-    for (const link of element("navigation").querySelectorAll("a")) {
-        if (link.dataset.page === name) {
-            link.setAttribute("aria-current", "page");
-        } else {
-            link.removeAttribute("aria-current");
-        }
-    }
+    showMenu(name);
     toggleMenu(false);
     (page.one && known && names.length === page.names ? page.one : page.list)(shown);
     if (shown.rounds === 0) {
@@ -229,16 +244,10 @@ function toggleMenu(open) {
     element("navigation").classList.toggle("open", open);
 }
 
-/** Fills the choice of virtual hosts. */
-async function loadVhosts() {
-    const select = element("vhost");
-    const wanted = select.value || sessionStorage.getItem(VHOST) || "";
-    const vhosts = await call("GET", ["vhosts"], { query: { columns: "name" } });
-    select.replaceChildren(
-        h("option", { value: "" }, "All"),
-        ...vhosts.map(vhost => h("option", { value: vhost.name }, vhost.name)),
-    );
-    select.value = vhosts.some(vhost => vhost.name === wanted) ? wanted : "";
+function showMenu(chosen) {
+    const link = name => h("li", { "data-key": name }, h("a", { href: href(name), "aria-current": name === chosen && "page" }, PAGES[name].title));
+    const groups = MENU.map(([heading, names]) => [heading, names.filter(name => allowed(PAGES[name])).map(link)]);
+    patch(element("navigation"), groups.map(([heading, links]) => links.length > 0 && [heading && h("h2", null, heading), h("ul", null, links)]));
 }
 
 function showClusterName(name) {
@@ -248,17 +257,10 @@ function showClusterName(name) {
 
 async function enter() {
     user = await call("GET", ["whoami"]);
-    // RabbitMQ gave tags as one text until 3.9.
-    user.tags = Array.isArray(user.tags) ? user.tags : String(user.tags).split(",");
-    const [cluster] = await Promise.all([call("GET", ["cluster-name"]), loadVhosts()]);
+    const [cluster] = await Promise.all([call("GET", ["cluster-name"]), loadAccess()]);
+    vhostChoice(sessionStorage.getItem(VHOST), { all: "All", select: element("vhost") });
     showClusterName(cluster.name);
     patch(element("whoami"), user.name);
-    element("navigation").replaceChildren(
-        ...MENU.flatMap(([heading, names]) => {
-            const links = names.filter(name => allowed(PAGES[name])).map(name => h("li", null, h("a", { href: href(name), "data-page": name }, PAGES[name].title)));
-            return links.length === 0 ? [] : [heading && h("h2", null, heading), h("ul", null, links)].filter(Boolean);
-        }),
-    );
     element("login").hidden = true;
     element("shell").hidden = false;
     show(false);

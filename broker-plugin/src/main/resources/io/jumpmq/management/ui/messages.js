@@ -1,15 +1,20 @@
 // The forms that peek at a queue's messages and redrive dead letters.
 
-import { confirm, dangerButton } from "./dialogs.js";
+import { download } from "./api.js";
+import { actionButton, confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
 import { checkbox, field, form, textInput } from "./forms.js";
 import { notice } from "./notices.js";
 import { facts, pairs, table, unbroken } from "./parts.js";
 
+const MOST_SHOWN = 50_000;
+
 /** A message that was fetched or peeked at. */
 export function shownMessage(message, index = 0) {
     const encoding = message.payload_encoding === "base64" ? "base64" : "text";
+    const payload = new Blob([encoding === "base64" ? Uint8Array.from(atob(message.payload), one => one.charCodeAt(0)) : message.payload]);
+    const isWhole = payload.size >= message.payload_bytes;
     return h(
         "article",
         { class: "message", "aria-label": `Message ${index + 1}` },
@@ -21,7 +26,10 @@ export function shownMessage(message, index = 0) {
             ["Payload", `${bytes(message.payload_bytes)}, ${encoding}`],
             ["Properties", pairs(message.properties)],
         ]),
-        h("pre", { tabindex: 0 }, message.payload),
+        h("pre", { tabindex: 0 }, message.payload.slice(0, MOST_SHOWN)),
+        !isWhole && h("p", null, `A peek shows only the first ${counted(payload.size, "byte")}. “Get messages” lets you save the whole payload.`),
+        isWhole && message.payload.length > MOST_SHOWN && h("p", null, `Only the first ${count(MOST_SHOWN)} characters are shown.`),
+        isWhole && payload.size > 0 && actionButton("Save the payload", () => download(`message-${index + 1}`, payload)),
     );
 }
 
@@ -47,7 +55,7 @@ export function keyFields(label, hint, attributes) {
     const text = textInput(attributes);
     const hex = checkbox("Hexadecimal bytes", {});
     return {
-        elements: [field(label, text, hint), hex.element],
+        elements: [field(label, text, `${hint ?? ""} If the queue lists its keys as TENANT/KEY, use that form.`.trim()), hex.element],
         value: () => (text.value === "" ? null : { [hex.input.checked ? "hex" : "key"]: text.value }),
     };
 }
@@ -76,11 +84,14 @@ export function peekForm(view, vhost, name, isPaused) {
     const result = h("div", { "aria-live": "polite" });
     const submit = async () => {
         patch(result);
+        if (key.value() && position.value !== "1") {
+            throw new Error("Give either a position or a key.");
+        }
         const message = key.value()
             ? await firstOfKey(view, vhost, name, key.value())
             : await view.get(["queues", "quorum", vhost, name, "peek", position.value]);
         const skipShown = async () => (await skip(view, vhost, name, message)) && patch(result);
-        patch(result, shownMessage(message), isPaused() && dangerButton("Skip this message…", skipShown));
+        patch(result, shownMessage(message), isPaused() && view.may("read", "write") && dangerButton("Skip this message…", skipShown));
     };
     const fields = [field("Position", position, "1 is the oldest. The message is not delivered."), key.elements];
     return [form({ button: "Peek", fields, submit }), result];

@@ -2,10 +2,10 @@
 
 import { h, patch } from "./dom.js";
 import { DropTable } from "./drops.js";
+import { editForm } from "./editor.js";
 import { count, rate } from "./format.js";
-import { field, folded, form, textInput } from "./forms.js";
+import { field, folded, textInput } from "./forms.js";
 import { nodesTable } from "./nodes.js";
-import { notice } from "./notices.js";
 import { incomplete, ringsBanner, routersBanner } from "./outage.js";
 import { card, table } from "./parts.js";
 import { showProblems } from "./problems.js";
@@ -45,18 +45,15 @@ function churnTable(churn) {
     return table({ caption: "Churn", columns, rows: CHURN });
 }
 
-function renameForm(view) {
-    const name = textInput({ required: true });
-    return form({
-        button: "Rename",
-        fields: [field("Cluster name", name)],
-        submit: async () => {
-            await view.send("PUT", ["cluster-name"], { body: { name: name.value } });
-            notice(`Cluster renamed to ${name.value}.`);
-            await view.refresh();
-        },
-    });
-}
+const clusterKind = view => ({
+    noun: "cluster",
+    name: () => "name",
+    identity: [],
+    button: "Rename",
+    parts: () => ({ name: field("Cluster name", textInput({ required: true })) }),
+    list: async () => [await view.getCurrent(["cluster-name"])],
+    save: body => view.send("PUT", ["cluster-name"], { body }),
+});
 
 export function overviewPage(view) {
     const charts = chartsCard(view, CHANNEL_RATES, QUEUED_MESSAGES);
@@ -69,23 +66,24 @@ export function overviewPage(view) {
     const dropTable = new DropTable();
     const nodes = h("div");
     const listeners = h("div");
+    const rename = editForm(view, clusterKind(view));
+    // Drops and churn are counted only for all virtual hosts together.
+    const isWhole = view.vhost === "";
     view.title("Overview", identity);
     view.add(
         problems,
         outage,
         totals,
         charts.element,
-        card("Dropped messages", drops),
+        isWhole && card("Dropped messages", drops),
         card("Nodes", nodes),
-        h("div", { class: "columns" }, card("Churn", churn), card("Listeners", listeners)),
+        h("div", { class: "columns" }, isWhole && card("Churn", churn), card("Listeners", listeners)),
+        view.has("administrator") && folded("Rename the cluster", rename.element),
     );
-    if (view.has("administrator")) {
-        view.add(folded("Rename the cluster", renameForm(view)));
-    }
     view.live(async () => {
         const [overview, rings, routers, problemRows] = await Promise.all([
-            view.get(["overview"], charts.query()),
-            view.get(["rings"], { columns: "vhost,exchange,down_share" }),
+            view.get(["overview"], { ...charts.query(), vhost: view.vhost }),
+            view.get(["rings", ...view.scope], { columns: "vhost,exchange,down_share" }),
             view.has("administrator", "monitoring") ? view.get(["routers"]) : [],
             showProblems(view, problems),
         ]);
@@ -93,6 +91,7 @@ export function overviewPage(view) {
         patch(outage, ringsBanner(rings), routersBanner(routers), incomplete(overview.unanswered_nodes));
         patch(drops, dropTable.next(overview));
         view.showClusterName(overview.cluster_name);
+        rename.show({ name: overview.cluster_name });
         patch(identity, `${overview.product_name ?? "JumpMQ"} ${overview.product_version ?? ""}`);
         patch(
             totals,
@@ -104,7 +103,7 @@ export function overviewPage(view) {
                     h("a", { href: href(name) }, title),
                 ),
             ),
-            h("li", null, h("b", null, count(dropped)), "Dropped"),
+            isWhole && h("li", null, h("b", null, count(dropped)), "Dropped"),
         );
         charts.draw({ ...overview.queue_totals, message_stats: overview.message_stats });
         patch(churn, churnTable(overview.churn_rates));

@@ -2,6 +2,7 @@
 
 import { h, newId } from "./dom.js";
 import { count } from "./format.js";
+import { isObject } from "./json.js";
 
 // The style of `.short` has the same number.
 const SHORT_ROWS = 5;
@@ -104,7 +105,7 @@ export function pairs(object) {
 function fieldValue(value) {
     if (Array.isArray(value)) {
         return value.length === 0 ? "–" : h("ul", null, value.map(item => h("li", null, fieldValue(item))));
-    } else if (typeof value === "object" && value !== null) {
+    } else if (isObject(value)) {
         return pairs(value);
     }
     const isAmbiguous = typeof value === "string" && /^(|true|false|null|-?\d+(\.\d+)?|".*")$|^\s|\s$/.test(value);
@@ -144,7 +145,7 @@ export function pager(page, pages, turnTo, summary) {
         "div",
         { class: "pages" },
         step("Previous", page - 1, page > 1),
-        h("span", null, `Page ${count(page)} of ${count(pages)}`),
+        h("span", null, `Page ${count(page)} of ${count(Math.max(1, pages))}`),
         step("Next", page + 1, page < pages),
         h("span", { class: "muted", role: "status" }, summary),
     );

@@ -20,11 +20,16 @@ export function durationField(label) {
     };
 }
 
+/** Pauses or resumes a queue, and says whether it was in that state before. */
 async function send(view, vhost, name, verb, body) {
+    const { state, back_off_milliseconds: backOff } = await view.get(["queues", vhost, name], { columns: "state,back_off_milliseconds" });
     await view.send("PUT", ["queues", vhost, name, verb], { body });
-    notice(`Queue ${name} ${verb}d.`);
+    const isIdle = verb === "resume" && state === "running" && backOff === undefined;
+    notice(isIdle ? `Queue ${name} was not paused.` : `Queue ${name} ${verb}d.${verb === "pause" && state === "paused" ? " This replaces its earlier pause." : ""}`);
     await view.refresh();
 }
+
+export const resumeQueue = (view, vhost, name) => send(view, vhost, name, "resume");
 
 export async function pauseAfterAsking(view, vhost, name) {
     const time = durationField("Pause for");
@@ -52,7 +57,7 @@ export function pauseBanner(view, queue) {
             "This queue is paused.",
             `It has delivered nothing for ${duration(queue.paused_milliseconds)}`,
             left === null ? "." : `, and resumes in ${duration(left)}.`,
-            buttonRow(actionButton("Resume the queue", () => send(view, queue.vhost, queue.name, "resume"))),
+            view.may("read", "write") && buttonRow(actionButton("Resume the queue", () => resumeQueue(view, queue.vhost, queue.name))),
         )
     );
 }

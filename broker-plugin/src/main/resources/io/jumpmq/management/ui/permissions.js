@@ -1,10 +1,13 @@
 // Permissions and topic permissions, as the pages of a user and of a virtual host show and change them.
 
+import { vhostChoice } from "./access.js";
 import { confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { field, folded, form, textInput } from "./forms.js";
+import { listEditor } from "./editor.js";
+import { sentence } from "./format.js";
+import { field, textInput } from "./forms.js";
 import { notice } from "./notices.js";
-import { card, table } from "./parts.js";
+import { card, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
 const capitalized = text => text[0].toUpperCase() + text.slice(1);
@@ -34,32 +37,42 @@ const TITLES = { user: "User", vhost: "Virtual host" };
  * The cards of one user's or one virtual host's permissions, and the function that updates them.
  *
  * @param owner "user" or "vhost": the kind of object that the page shows
- * @param otherInput creates the control that chooses the virtual host on a user's page, or the user on a virtual host's page
  */
-export function permissionCards(view, owner, name, otherInput) {
-    const sections = [PERMISSIONS, TOPIC_PERMISSIONS].map(kind => section(view, kind, { owner, name, otherInput }));
+export function permissionCards(view, owner, name) {
+    const sections = [PERMISSIONS, TOPIC_PERMISSIONS].map(kind => section(view, kind, owner, name));
     return {
         elements: sections.map(one => one.element),
         update: () => Promise.all(sections.map(one => one.update())),
     };
 }
 
-function section(view, kind, { owner, name, otherInput }) {
+function section(view, kind, owner, name) {
     const other = owner === "user" ? "vhost" : "user";
     const title = `${capitalized(kind.noun)}s`;
     const list = h("div");
+    const path = [`${owner}s`, name, kind.resource];
+    const editor = listEditor(view, {
+        noun: kind.noun,
+        name: row => `of ${row.user ?? name} in ${row.vhost ?? name}${kind.hasExchange ? ` on ${row.exchange}` : ""}`,
+        identity: [other, ...(kind.hasExchange ? ["exchange"] : [])],
+        parts: () => ({
+            [other]: field(TITLES[other], other === "vhost" ? vhostChoice(view.vhost) : textInput({ required: true })),
+            ...(kind.hasExchange && { exchange: field("Exchange", textInput({ value: "amq.topic", required: true })) }),
+            ...Object.fromEntries(kind.patterns.map((pattern, i) => [pattern, field(capitalized(pattern), textInput({ value: ".*" }), i === 0 && kind.hint)])),
+        }),
+        list: () => view.getCurrent(path),
+        save: body => view.send("PUT", [kind.resource, body.vhost ?? name, body.user ?? name], { body }),
+    });
     const columns = [
         { title: TITLES[other], cell: row => h("a", { href: href(`${other}s`, row[other]) }, row[other]) },
-        ...(kind.hasExchange ? [{ title: "Exchange", cell: row => row.exchange }] : []),
+        ...(kind.hasExchange ? [{ title: "Exchange", cell: row => [row.exchange, row.warning && warning("idle", "Warning:", sentence(row.warning))] }] : []),
         ...kind.patterns.map(pattern => ({ title: capitalized(pattern), cell: row => (row[pattern] === "" ? "–" : h("code", null, row[pattern])) })),
-        { title: "Actions", cell: row => dangerButton("Clear…", () => clear(view, kind, row, row[other])) },
+        { title: "Actions", cell: row => h("div", { class: "actions" }, editor.editButton(row), dangerButton("Clear…", () => clear(view, kind, row, row[other]))) },
     ];
-    const input = otherInput();
-    const editor = permissionForm(view, kind, field(TITLES[other], input), () => ({ [owner]: name, [other]: input.value }));
     return {
-        element: card(title, list, folded(`Set a ${kind.noun}`, editor)),
+        element: card(title, list, editor.element),
         update: async () => {
-            const rows = await view.get([`${owner}s`, name, kind.resource]);
+            const rows = await view.get(path);
             patch(list, table({ caption: title, columns, rows, key: row => JSON.stringify([row[other], row.exchange]), empty: kind.empty[owner] }));
         },
     };
@@ -74,21 +87,4 @@ async function clear(view, kind, row, name) {
         notice(`${capitalized(kind.noun)} cleared.`);
         await view.refresh();
     }
-}
-
-function permissionForm(view, kind, otherField, chosen) {
-    const inputs = [
-        ...(kind.hasExchange ? [["exchange", textInput({ value: "amq.topic", required: true })]] : []),
-        ...kind.patterns.map(pattern => [pattern, textInput({ value: ".*" })]),
-    ];
-    return form({
-        button: "Set",
-        fields: [otherField, inputs.map(([key, input]) => field(capitalized(key), input, key === kind.patterns[0] ? kind.hint : null))],
-        submit: async () => {
-            const { user, vhost } = chosen();
-            await view.send("PUT", [kind.resource, vhost, user], { body: Object.fromEntries(inputs.map(([key, input]) => [key, input.value])) });
-            notice(`User ${user} now has ${kind.noun}s in ${vhost}.`);
-            await view.refresh();
-        },
-    });
 }

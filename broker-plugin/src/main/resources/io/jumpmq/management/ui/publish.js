@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { argumentsEditor } from "./arguments.js";
-import { choice, field, form, textInput } from "./forms.js";
+import { choice, field, form, joined, textInput } from "./forms.js";
 import { notice } from "./notices.js";
 
 const PROPERTIES = {
@@ -19,9 +19,11 @@ const PROPERTIES = {
     app_id: "text",
 };
 
-/** A form that publishes to an exchange; to the default exchange with a routing key, to a queue. */
-export function publishForm(view, vhost, exchange, routingKey = "") {
-    const key = textInput({ value: routingKey });
+const TO_QUEUE = "The message goes through the default exchange, so its routing key is this queue's name. For another routing key, publish on the page of an exchange that is bound to the queue.";
+
+/** A form that publishes to an exchange, or to a `queue` through the default exchange. */
+export function publishForm(view, vhost, exchange, queue) {
+    const key = textInput({});
     const mode = choice([
         ["1", "transient"],
         ["2", "persistent"],
@@ -36,7 +38,7 @@ export function publishForm(view, vhost, exchange, routingKey = "") {
     return form({
         button: "Publish",
         fields: [
-            field("Routing key", key),
+            queue === undefined ? field("Routing key", key) : h("p", null, TO_QUEUE),
             field("Delivery mode", mode),
             headers.element,
             properties.element,
@@ -46,10 +48,10 @@ export function publishForm(view, vhost, exchange, routingKey = "") {
         submit: async () => {
             const { routed } = await view.send("POST", ["exchanges", vhost, exchange, "publish"], {
                 body: {
-                    routing_key: key.value,
+                    routing_key: queue ?? key.value,
                     payload: payload.value,
                     payload_encoding: encoding.value,
-                    properties: { ...properties.value(), delivery_mode: Number(mode.value), headers: headers.value() },
+                    properties: joined({ delivery_mode: Number(mode.value), headers: headers.value() }, properties.value()),
                 },
             });
             notice(routed ? "Published and routed." : "Published, but not routed to any queue.", routed ? "done" : "problem");

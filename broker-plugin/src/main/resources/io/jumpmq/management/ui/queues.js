@@ -1,23 +1,25 @@
 // Queues: the list, and one of them.
 
+import { may, vhostChoice } from "./access.js";
 import { ActionMenu } from "./action-menu.js";
 import { argumentsEditor } from "./arguments.js";
 import { bindFrom, bindingsTable } from "./bindings.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
-import { h, newId, patch } from "./dom.js";
+import { h, patch } from "./dom.js";
 import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
-import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
-import { acceptsPurge, acceptsQueueDeletion, acceptsTaking } from "./harm.js";
+import { checkbox, choice, field, folded, form, joined, textInput } from "./forms.js";
+import { getForm, moveForm } from "./get-and-move.js";
+import { acceptsPurge, acceptsQueueDeletion } from "./harm.js";
 import { help } from "./help.js";
 import { autoAckNote, conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
 import { Incident, listedProblem, ringsThatFeed, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
 import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
-import { peekForm, redriveForm, shownMessage, whyNoMessage } from "./messages.js";
+import { peekForm, redriveForm } from "./messages.js";
 import { notice } from "./notices.js";
 import { isDown, outageBanner } from "./outage.js";
 import { badges, facts, pairs, table, unbroken } from "./parts.js";
@@ -31,7 +33,6 @@ import { RunningDeliveries } from "./running.js";
 import { StuckKeys } from "./stuck.js";
 import { Tenants } from "./tenants.js";
 import { chartsCard, FAILURES, messageRates, QUEUED_MESSAGES } from "./traffic.js";
-import { vhostChoice } from "./vhosts.js";
 
 /** The badges for settings that remove messages or queues, by their policy keys. */
 const MARKS = {
@@ -116,7 +117,7 @@ function deduplicationFacts({ window: wanted, effective_window: effective, ids, 
 export function queuesPage(view) {
     view.title("Queues", help("elastic queue", "verdict", "stuck key", "replica"));
     listing(view, { resource: "queues", noun: "Queues", columns: COLUMNS, key: q => JSON.stringify([q.vhost, q.name]) });
-    view.add(folded("Declare a queue", declareForm(view)));
+    view.add(may(view.vhost, null, "configure") && folded("Declare a queue", declareForm(view)));
 }
 
 const TYPES = {
@@ -137,21 +138,13 @@ function typeFields() {
         "A quorum queue is replicated. An elastic queue spreads keys over its consumers, each key in order. " +
         "The type elastic is replicated, and also balances, retries and discards duplicates by default.";
     headerField.hidden = true;
-    const addTo = args => {
-        const hasHeader = !headerField.hidden && header.value !== "";
-        const own = { ...TYPES[type.value], ...(hasHeader && { "x-hash-header": header.value }) };
-        const conflict = Object.keys(own).find(name => Object.hasOwn(args, name) && args[name] !== own[name]);
-        if (conflict) {
-            throw new Error(`The argument ${conflict} contradicts the fields above it.`);
-        }
-        return { ...own, ...args };
-    };
+    const addTo = args => joined({ ...TYPES[type.value], ...(!headerField.hidden && header.value !== "" && { "x-hash-header": header.value }) }, args);
     return { elements: [field("Type", type, hint), headerField], addTo };
 }
 
 function declareForm(view) {
     const type = typeFields();
-    const vhost = vhostChoice(view);
+    const vhost = vhostChoice(view.vhost, { isOffered: one => may(one, null, "configure") });
     const name = textInput({ required: true });
     const durable = checkbox("Durable", {});
     durable.input.checked = true;
@@ -161,10 +154,10 @@ function declareForm(view) {
         button: "Declare",
         fields: [field("Virtual host", vhost), field("Name", name), type.elements, durable.element, autoDelete.element, args.element],
         submit: async () => {
-            await view.send("PUT", ["queues", vhost.value, name.value], {
+            const { created } = await view.send("PUT", ["queues", vhost.value, name.value], {
                 body: { durable: durable.input.checked, auto_delete: autoDelete.input.checked, arguments: type.addTo(args.value()) },
             });
-            notice(`Queue ${name.value} declared.`);
+            notice(`Queue ${name.value} ${created ? "declared" : "exists already, so nothing has changed"}.`);
             await view.refresh();
         },
     });
@@ -203,22 +196,24 @@ export function queuePage(view) {
     const bindings = h("div");
     const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"), FAILURES);
     const summary = h("p", { class: "queue-summary" });
+    const [reads, changes, configures] = [view.may("read"), view.may("read", "write"), view.may("configure")];
+    const passesOn = reads && may(vhost, null, "write");
     const menu = new ActionMenu({
         Messages: {
-            publish: { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
-            peek: { title: "Peek at a message", content: peekForm(view, vhost, name, () => paused.hasChildNodes()) },
-            get: { title: "Get messages", content: getForm(view, vhost, name) },
-            redrive: { title: "Return dead letters to their origin", content: redriveForm(view, vhost, name) },
-            move: { title: "Move messages to another exchange", content: moveForm(view, vhost, name) },
+            publish: may(vhost, "amq.default", "write") && { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
+            peek: reads && { title: "Peek at a message", content: peekForm(view, vhost, name, () => paused.hasChildNodes()) },
+            get: reads && { title: "Get messages", content: getForm(view, vhost, name) },
+            redrive: passesOn && { title: "Return dead letters to their origin", content: redriveForm(view, vhost, name) },
+            move: passesOn && { title: "Move messages", content: moveForm(view, vhost, name) },
         },
         Keys: {
-            backlog: { title: "List or drop a key’s messages", content: keyBacklogForms(view, vhost, name) },
-            pauseKey: { title: "Pause a key", content: stuck.pauseForm },
+            backlog: reads && { title: "List or drop a key’s messages", content: keyBacklogForms(view, vhost, name) },
+            pauseKey: changes && { title: "Pause a key", content: stuck.pauseForm },
         },
         Queue: {
-            pause: { title: "Pause this queue", content: pauseForm(view, vhost, name) },
-            change: { title: "Change this queue", ...changeForm(view, vhost, name) },
-            purge: { title: "Purge or delete this queue", content: [purgeForm(view, vhost, name), deleteForm(view, vhost, name)] },
+            pause: changes && { title: "Pause this queue", content: pauseForm(view, vhost, name) },
+            change: configures && { title: "Change this queue", ...changeForm(view, vhost, name) },
+            purge: (reads || configures) && { title: "Purge or delete this queue", content: [reads && purgeForm(view, vhost, name), configures && deleteForm(view, vhost, name)] },
         },
     });
     const incident = new Incident(view, { stuck, tenants });
@@ -240,7 +235,7 @@ export function queuePage(view) {
             { class: "card folds" },
             folded("Details and settings", what, replicas, settings),
             folded("Consumers", consumers),
-            folded("Bindings", bindings, folded("Bind to an exchange", bindFrom(view, vhost, name))),
+            folded("Bindings", bindings, view.may("write") && may(vhost, null, "read") && folded("Bind to an exchange", bindFrom(view, vhost, name))),
         ),
         menu.element,
     );
@@ -300,91 +295,6 @@ export function queuePage(view) {
     });
 }
 
-function getForm(view, vhost, name) {
-    const modes = [
-        ["ack_requeue_true", "requeue (marked redelivered)"],
-        ["ack_requeue_false", "acknowledge (remove from the queue)"],
-        ["reject_requeue_false", "reject (dead-letter or drop)"],
-    ];
-    const markDanger = () => (mode.form.querySelector("button").className = mode.value === "ack_requeue_true" ? "primary" : "danger");
-    const mode = choice(modes, { onchange: markDanger });
-    const amount = textInput({ type: "number", min: 1, max: 1000, value: "1", required: true });
-    const encoding = choice([
-        ["auto", "text where possible"],
-        ["base64", "base64"],
-    ]);
-    const result = h("div", { "aria-live": "polite" });
-    return [
-        form({
-            button: "Get",
-            fields: [field("Ack mode", mode), field("Messages", amount), field("Payload encoding", encoding)],
-            submit: async () => {
-                const effect = { ack_requeue_false: "deletes them", reject_requeue_false: "dead-letters or drops them" }[mode.value];
-                if (effect && (await acceptsTaking(view, vhost, name, { button: "Get", limit: Number(amount.value), effect })) === null) {
-                    return;
-                }
-                const messages = await view.send("POST", ["queues", vhost, name, "get"], {
-                    body: { count: Number(amount.value), ackmode: mode.value, encoding: encoding.value, truncate: 50_000 },
-                });
-                const reason = messages.length === 0 && whyNoMessage(await view.get(["queues", vhost, name]));
-                result.replaceChildren(...(reason ? [h("p", { class: "empty" }, reason)] : messages.map(shownMessage)));
-                await view.refresh();
-            },
-        }),
-        result,
-    ];
-}
-
-// The broker moves so many at a time.
-const MOVED_AT_ONCE = 1000;
-
-function moveForm(view, vhost, name) {
-    const known = h("datalist", { id: newId("exchanges") });
-    const exchange = textInput({
-        list: known.id,
-        required: true,
-        onfocus: async () => {
-            const { items } = await view.get(["exchanges", vhost], { page: 1, page_size: 500, columns: "name" });
-            patch(known, items.map(x => h("option", { value: x.name === "" ? "amq.default" : x.name })));
-        },
-    });
-    const key = textInput({});
-    const amount = textInput({ type: "number", min: 1, placeholder: "all ready messages" });
-    return form({
-        button: "Move…",
-        fields: [
-            known,
-            field("To exchange", exchange, "To move straight to a queue, use amq.default with the queue's name as routing key."),
-            field("With routing key", key, "Leave empty to keep each message's routing key."),
-            field("Messages", amount, "Moved in order, oldest first. The move stops at the first message that no queue accepts."),
-        ],
-        submit: async () => {
-            const limit = amount.value === "" ? Infinity : Number(amount.value);
-            const wanted = await acceptsTaking(view, vhost, name, { button: "Move", limit, effect: `publishes them to ${exchange.value}` });
-            if (wanted === null) {
-                return;
-            }
-            let moved = 0;
-            let stopped = null;
-            let last = 1;
-            while (moved < wanted && last > 0 && stopped === null) {
-                ({ moved: last, stopped } = await view.send("POST", ["queues", vhost, name, "move"], {
-                    body: {
-                        exchange: exchange.value,
-                        count: Math.min(MOVED_AT_ONCE, wanted - moved),
-                        ...(key.value !== "" && { routing_key: key.value }),
-                    },
-                }));
-                moved += last;
-            }
-            const told = `${count(moved)} ${moved === 1 ? "message" : "messages"} moved to ${exchange.value}`;
-            const rest = moved < Math.max(1, wanted) ? ` ${whyNoMessage(await view.get(["queues", vhost, name]))}` : "";
-            notice(stopped === null ? `${told}.${rest}` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
-            await view.refresh();
-        },
-    });
-}
-
 function purgeForm(view, vhost, name) {
     return form({
         button: "Purge…",
@@ -392,8 +302,8 @@ function purgeForm(view, vhost, name) {
         fields: [h("p", null, "Purging deletes all ready messages.")],
         submit: async () => {
             if (await acceptsPurge(view, vhost, name)) {
-                await view.send("DELETE", ["queues", vhost, name, "contents"]);
-                notice(`Queue ${name} purged.`);
+                const { purged } = await view.send("DELETE", ["queues", vhost, name, "contents"], { query: { report: true } });
+                notice(purged === 0 ? `Queue ${name} had no ready message, so nothing was purged.` : `${counted(purged, "message")} purged from ${name}.`);
                 await view.refresh();
             }
         },

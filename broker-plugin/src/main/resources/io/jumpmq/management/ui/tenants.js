@@ -3,6 +3,7 @@
 import { ApiError } from "./api.js";
 import { actionButton as button, dangerButton } from "./dialogs.js";
 import { escaped, h, patch } from "./dom.js";
+import { editForm } from "./editor.js";
 import { count, counted, duration, rate } from "./format.js";
 import { field, folded, form, textInput } from "./forms.js";
 import { help } from "./help.js";
@@ -45,6 +46,31 @@ function hold(row) {
     ];
 }
 
+const rowOf = async (view, path, tenant) => (await view.get(path, new URLSearchParams({ tenant }))).tenants[0];
+
+/** Resumes a tenant, which also ends its back-off. The `path` is that of the queue's tenants. */
+export async function resumeTenant(view, path, tenant) {
+    const before = await rowOf(view, path, tenant).catch(() => null);
+    const { was_paused } = await view.send("POST", [...path, "resume"], { body: { tenant } });
+    notice(was_paused || before?.held_by === "back_off" ? "Tenant resumed." : "The tenant was not paused.");
+    await view.refresh();
+}
+
+const valuesOf = ({ tenant, overrides }) => ({ ...overrides, tenant });
+
+const overridesKind = (view, path) => ({
+    noun: "tenant",
+    name: ({ tenant }) => `“${visible(tenant)}”`,
+    identity: ["tenant"],
+    button: "Save the overrides",
+    parts: () => Object.fromEntries(Object.entries(RULES).map(([name, [label, hint]]) => [name, field(label, textInput({ name, placeholder: "default" }), hint)])),
+    list: async ({ tenant }) => [valuesOf(await rowOf(view, path, tenant))],
+    save: ({ tenant }, changes) => {
+        const changed = Object.fromEntries(Object.entries(changes).map(([name, value]) => [name, value.trim() || null]));
+        return view.send("PUT", [...path, "overrides"], { body: { overrides: { [tenant]: changed } } });
+    },
+});
+
 /** The part of a queue's page that only a queue with tenants has. */
 export class Tenants {
     #view;
@@ -60,7 +86,7 @@ export class Tenants {
         const tenant = textInput({});
         const fields = field("Tenant", tenant, "Leave empty for the messages without a tenant.");
         const other = folded("Manage a tenant that is not listed", form({ button: "Manage…", fields, submit: () => this.manage(tenant.value) }));
-        this.element = card("Tenants", help("tenant", "weight", "failure", "back-off", "outage"), this.#list, this.#chosen, this.#result, other);
+        this.element = card("Tenants", help("tenant", "weight", "failure", "back-off", "outage"), this.#list, this.#chosen, this.#result, view.may("read", "write") && other);
         this.element.hidden = true;
     }
 
@@ -94,7 +120,7 @@ export class Tenants {
             { title: "Failures", numeric: true, cell: row => rate(row.failures_per_second) },
             tenants.some(row => row.held_by || row.full) && { title: "State", cell: hold },
             tenants.some(row => rules(row.overrides)) && { title: "Overrides", cell: row => rules(row.overrides) },
-            { title: "Actions", cell: row => h("div", { class: "actions" }, actions(row)) },
+            this.#view.may("read", "write") && { title: "Actions", cell: row => h("div", { class: "actions" }, actions(row)) },
         ].filter(Boolean);
         return [
             h("p", { class: "muted" }, `${counted(total, "tenant")} with messages, ${count(held_back)} held back. Defaults: ${rules(defaults)}.`),
@@ -105,18 +131,13 @@ export class Tenants {
 
     /** Shows the forms for one tenant, filled in with its overrides, and takes the user to the field of one rule. */
     async manage(tenant, rule = "weight") {
-        const [{ overrides }] = (await this.#view.get(this.#path, new URLSearchParams({ tenant }))).tenants;
-        const inputs = Object.keys(RULES).map(name => [name, textInput({ value: String(overrides[name] ?? ""), placeholder: "default" })]);
-        const values = () => Object.fromEntries(inputs.map(([name, input]) => [name, input.value.trim() || null]));
+        const overrides = editForm(this.#view, overridesKind(this.#view, this.#path));
+        overrides.show(valuesOf(await rowOf(this.#view, this.#path, tenant)));
         const time = durationField("Pause the tenant for");
         patch(this.#result);
         this.#chosen.replaceChildren(
             h("h3", null, "Tenant ", shownTenant(tenant)),
-            form({
-                button: "Save the overrides",
-                fields: inputs.map(([name, input]) => field(RULES[name][0], input, RULES[name][1])),
-                submit: () => this.#send("PUT", "overrides", { overrides: { [tenant]: values() } }, "Overrides saved."),
-            }),
+            overrides.element,
             form({ button: "Pause the tenant", fields: time.element, submit: () => this.#pause(tenant, time.value()) }),
             h(
                 "div",
@@ -126,24 +147,22 @@ export class Tenants {
                 button("Close", () => this.#chosen.replaceChildren()),
             ),
         );
-        new Map(inputs).get(rule).focus();
+        overrides.element.elements[rule].focus();
     }
 
-    #pause(tenant, time) {
-        return this.#send("POST", "pause", { tenant, ...time }, "Tenant paused.");
+    async #pause(tenant, time) {
+        await this.#view.send("POST", [...this.#path, "pause"], { body: { tenant, ...time } });
+        const row = await rowOf(this.#view, this.#path, tenant);
+        const isIdle = row.messages_ready + row.messages_unacknowledged === 0;
+        notice(`Tenant paused.${isIdle ? " No message has this tenant now: check its spelling." : ""}`, isIdle ? "problem" : "done");
+        await this.#view.refresh();
     }
 
     resume(tenant) {
-        return this.#send("POST", "resume", { tenant }, "Tenant resumed.");
+        return resumeTenant(this.#view, this.#path, tenant);
     }
 
     purge(tenant) {
         return purgeAfterPreview(this.#view, this.#path, { tenant }, ["the tenant ", shownTenant(tenant)], this.#result);
-    }
-
-    async #send(method, verb, body, done) {
-        await this.#view.send(method, [...this.#path, verb], { body });
-        notice(done);
-        await this.#view.refresh();
     }
 }

@@ -1,72 +1,56 @@
 // Users and what they may do.
 
+import { remember } from "./api.js";
 import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { checkbox, field, folded, form, textInput } from "./forms.js";
+import { addForm, editForm } from "./editor.js";
+import { checkbox, field, folded, form, group, textInput } from "./forms.js";
 import { notice } from "./notices.js";
 import { badge, card, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
-import { vhostChoice } from "./vhosts.js";
 
 const TAGS = ["administrator", "monitoring", "policymaker", "management", "impersonator"];
 
-const tagsOf = user => (Array.isArray(user.tags) ? user.tags : String(user.tags).split(",")).filter(tag => tag !== "");
+const valuesOf = user => ({ ...user, password: "", passwordless: !user.password_hash, tags: Object.fromEntries(user.tags.map(tag => [tag, true])) });
 
-function tagChoice(chosen) {
-    const boxes = TAGS.map(tag => {
-        const box = checkbox(tag, {});
-        box.input.checked = chosen.includes(tag);
-        return [tag, box];
-    });
-    // Tags that are not ours stay as they are.
-    const others = chosen.filter(tag => !TAGS.includes(tag));
+function userParts(isNew) {
+    const password = textInput({ type: "password", autocomplete: "new-password", required: isNew });
+    const disable = event => Object.assign(password, { disabled: event.target.checked, value: "" });
+    const tags = group(Object.fromEntries(TAGS.map(tag => [tag, checkbox(tag, {})])));
     return {
-        element: h(
-            "fieldset",
-            null,
-            h("legend", null, "Tags"),
-            boxes.map(([, box]) => box.element),
-        ),
-        value: () => [...boxes.filter(([, box]) => box.input.checked).map(([tag]) => tag), ...others].join(","),
+        name: field("Name", textInput({ required: true })),
+        password: isNew ? field("Password", password, "A new user also needs permissions in a virtual host.") : field("New password", password, "Leave empty to keep the current password."),
+        passwordless: checkbox("No password, for login by certificate only", { onchange: disable }),
+        tags: { ...tags, element: h("fieldset", null, h("legend", null, "Tags"), tags.element) },
     };
 }
 
-const NO_PASSWORD = { password_hash: "" };
-
-/** A checkbox that disables a password's field. */
-function passwordlessChoice(password) {
-    return checkbox("No password, for login by certificate only", { onchange: event => (password.disabled = event.target.checked) });
-}
+const userKind = view => ({
+    noun: "user",
+    name: user => user.name,
+    identity: ["name"],
+    parts: userParts,
+    list: async () => (await view.getCurrent(["users"])).map(valuesOf),
+    save: async ({ name, password, passwordless, password_hash, hashing_algorithm, tags }) => {
+        if (!passwordless && !password && !password_hash) {
+            throw new Error("This user has no password yet. Enter one.");
+        }
+        const secret = password ? { password } : passwordless ? { password_hash: "" } : { password_hash, hashing_algorithm };
+        await view.send("PUT", ["users", name], { body: { ...secret, tags: Object.keys(tags).filter(tag => tags[tag]) } });
+        if (password && name === view.user.name && view.user.is_internal_user) {
+            remember(name, password);
+        }
+    },
+});
 
 export function usersPage(view) {
     const list = h("div");
-    const name = textInput({ required: true });
-    const password = textInput({ type: "password", autocomplete: "new-password", required: true });
-    const passwordless = passwordlessChoice(password);
-    const tags = tagChoice([]);
     view.title("Users");
-    view.add(
-        card("All users", list),
-        folded(
-            "Add a user",
-            form({
-                button: "Add",
-                fields: [field("Name", name), field("Password", password), passwordless.element, tags.element],
-                submit: async () => {
-                    await view.send("PUT", ["users", name.value], {
-                        body: { ...(password.disabled ? NO_PASSWORD : { password: password.value }), tags: tags.value() },
-                    });
-                    password.value = "";
-                    notice(`User ${name.value} added. Set permissions to give it access to a virtual host.`);
-                    await view.refresh();
-                },
-            }),
-        ),
-    );
+    view.add(card("All users", list), addForm(view, userKind(view)));
     const columns = [
         { title: "Name", cell: user => h("a", { href: href("users", user.name) }, user.name) },
-        { title: "Tags", cell: user => tagsOf(user).map(tag => badge(tag)) },
+        { title: "Tags", cell: user => user.tags.map(tag => badge(tag)) },
         { title: "Virtual hosts", cell: user => user.vhosts.join(", ") || badge("no access", "bad") },
         { title: "Password", minor: true, cell: user => (user.password_hash ? "yes" : "none") },
     ];
@@ -83,13 +67,13 @@ export function usersPage(view) {
 export function userPage(view) {
     const [name] = view.names;
     const what = h("div");
-    const permissions = permissionCards(view, "user", name, () => vhostChoice(view));
-    const change = h("div");
+    const permissions = permissionCards(view, "user", name);
+    const change = editForm(view, userKind(view));
     view.title(name);
     view.add(
         card("User", what),
         ...permissions.elements,
-        change,
+        folded("Change tags and password", change.element),
         folded(
             "Delete this user",
             form({
@@ -104,12 +88,10 @@ export function userPage(view) {
         const user = await view.get(["users", name]);
         patch(
             what,
-            h("p", null, "Tags: ", tagsOf(user).length === 0 ? "none" : tagsOf(user).map(tag => badge(tag))),
+            h("p", null, "Tags: ", user.tags.length === 0 ? "none" : user.tags.map(tag => badge(tag))),
             h("p", null, user.password_hash ? "Logs in with a password." : "Has no password, so password login is disabled."),
         );
-        if (!change.hasChildNodes()) {
-            change.append(folded("Change tags and password", changeForm(view, user)));
-        }
+        change.show(valuesOf(user));
         await permissions.update();
     });
 }
@@ -126,21 +108,4 @@ async function remove(view, name) {
         notice(`User ${name} deleted.`);
         location.hash = href("users");
     }
-}
-
-function changeForm(view, user) {
-    const password = textInput({ type: "password", autocomplete: "new-password" });
-    const tags = tagChoice(tagsOf(user));
-    return form({
-        button: "Change",
-        fields: [field("New password", password, "Leave empty to keep the current password."), passwordlessChoice(password).element, tags.element],
-        submit: async () => {
-            const { password_hash, hashing_algorithm } = await view.get(["users", user.name]);
-            const secret = password.value === "" ? { password_hash, hashing_algorithm } : { password: password.value };
-            await view.send("PUT", ["users", user.name], { body: { ...(password.disabled ? NO_PASSWORD : secret), tags: tags.value() } });
-            password.value = "";
-            notice(`User ${user.name} updated.`);
-            await view.refresh();
-        },
-    });
 }

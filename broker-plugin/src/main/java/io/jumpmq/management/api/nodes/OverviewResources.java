@@ -29,9 +29,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /overview}, {@code /nodes}, and small routes such as {@code /whoami}. */
@@ -208,25 +210,37 @@ public final class OverviewResources {
         map.put("node", node.name());
         map.put("unanswered_nodes", List.of());
         map.put("stuck_queues", stuckQueues(call));
-        if (call.isMonitor()) {
+        if (coversNode(call)) {
             map.put("message_drops", drops());
+        }
+        if (call.isMonitor()) {
             map.put("listeners", listeners());
             map.put("contexts", contexts());
         }
         return Listing.of(call, map);
     }
 
-    /**
-     * Adds the whole node's statistics for a monitoring user, and otherwise those of the user's virtual hosts. Churn and
-     * disk activity are counted only for the whole node.
-     */
+    /** Whether the overview is that of the whole node, which only a monitoring user may see. */
+    private static boolean coversNode(Call call) {
+        return call.isMonitor() && call.query("vhost") == null;
+    }
+
+    /** The virtual hosts that the user may see, or only the one of them that the query names. */
+    private static List<VirtualHost> covered(Call call) {
+        String only = call.query("vhost");
+        return call.visibleVhosts().stream()
+                .filter(vhost -> only == null || only.equals(vhost.name()))
+                .toList();
+    }
+
+    /** Adds the statistics. Churn and disk activity are counted only for the whole node. */
     private void addTraffic(Map<String, @Nullable Object> map, Call call) {
-        if (call.isMonitor()) {
+        if (coversNode(call)) {
             map.put("message_stats", statistics.describeNode(call));
             map.put("churn_rates", statistics.describeChurn());
             map.put("queue_totals", statistics.describeDepths(call));
         } else {
-            List<VirtualHost> vhosts = call.visibleVhosts();
+            List<VirtualHost> vhosts = covered(call);
             SampleRanges ranges = SampleRanges.of(call);
             map.put("message_stats", statistics.describeMessagesIn(vhosts, ranges));
             map.put("queue_totals", statistics.describeDepthsIn(vhosts, ranges));
@@ -253,7 +267,7 @@ public final class OverviewResources {
     }
 
     private List<Map<String, String>> stuckQueues(Call call) {
-        return StuckQueue.all(node, call.visibleVhosts(), StuckQueue::hasStuckKeys)
+        return StuckQueue.all(node, covered(call), StuckQueue::hasStuckKeys)
                 .limit(MAX_STUCK_QUEUES)
                 .map(stuck -> Map.of(
                         "vhost", stuck.queue().vhost(), "name", stuck.queue().name()))
@@ -265,9 +279,9 @@ public final class OverviewResources {
         int connections = 0;
         int channels = 0;
         int consumers = 0;
+        Set<String> vhosts = covered(call).stream().map(VirtualHost::name).collect(Collectors.toSet());
         for (var connection : statistics.connections()) {
-            VirtualHost vhost = node.broker().catalog().vhost(connection.vhost());
-            if (vhost != null && call.sees(vhost)) {
+            if (vhosts.contains(connection.vhost())) {
                 connections++;
                 channels += connection.channels().size();
                 for (var channel : connection.channels()) {
@@ -286,7 +300,7 @@ public final class OverviewResources {
     private static Map<String, Object> inCatalog(Call call) {
         int exchanges = 0;
         int queues = 0;
-        for (VirtualHost vhost : call.visibleVhosts()) {
+        for (VirtualHost vhost : covered(call)) {
             exchanges += vhost.exchanges().size();
             queues += (int) vhost.ordinaryQueues().count();
         }

@@ -162,8 +162,8 @@ public final class QueueResources {
 
     private Answer purge(Call call) {
         QueueRecord queue = queue(call, call.vhost(), Operation.READ);
-        Call.await(channel.purge(queue));
-        return Answer.done();
+        int purged = Call.await(channel.purge(queue));
+        return call.asks("report") ? Answer.of(Map.of("purged", purged)) : Answer.done();
     }
 
     private static Answer act(Call call) {

@@ -1,0 +1,45 @@
+// What the user may do. The broker decides; the pages only leave out what it would refuse.
+
+import { call } from "./api.js";
+import { h, patch } from "./dom.js";
+
+let access = { tags: [], vhosts: [] };
+const choices = new WeakMap();
+
+/** Asks the broker, and brings every choice of a virtual host up to date. */
+export async function loadAccess(signal) {
+    access = await call("GET", ["whoami", "permissions"], { signal });
+    document.querySelectorAll("select").forEach(select => choices.get(select)?.());
+}
+
+/** A text that changes with the user's tags, and with the permissions in this virtual host. */
+export const accessTo = vhost => JSON.stringify([access.tags, access.vhosts.find(one => one.name === vhost)]);
+
+export const hasTag = (...tags) => tags.some(tag => access.tags.includes(tag));
+
+function allows(pattern = "", name) {
+    try {
+        return !["", "^$"].includes(pattern) && (name === null || new RegExp(pattern, "su").test(name));
+    } catch {
+        return true; // The pattern has syntax that only Java knows.
+    }
+}
+
+/** Whether the user may do all of "configure", "write" and "read" that are given. A name of null stands for some name, and a `vhost` of "" for some virtual host. */
+export function may(vhost, name, ...operations) {
+    const isMeant = one => (vhost === "" || one.name === vhost) && one.read !== undefined;
+    return access.vhosts.some(one => isMeant(one) && operations.every(operation => allows(one[operation], name)));
+}
+
+/** Whether the user may change the policies and shovels of a virtual host. */
+export const mayManage = vhost => hasTag("administrator") || (hasTag("policymaker") && may(vhost, null));
+
+/** A choice among the virtual hosts for which `isOffered` holds. It starts with `chosen`, and has an option named `all` if that is given. */
+export function vhostChoice(chosen, { isOffered = () => true, all, select = h("select") } = {}) {
+    const option = (value, text = value) => h("option", { value, "data-key": value }, text);
+    const offered = () => access.vhosts.map(vhost => vhost.name).filter(isOffered);
+    choices.set(select, () => patch(select, all && option("", all), offered().map(name => option(name))));
+    choices.get(select)();
+    select.value = offered().includes(chosen) ? chosen : select.options[0]?.value;
+    return select;
+}
