@@ -1,6 +1,7 @@
 package io.jumpmq.cluster;
 
 import io.jumpmq.broker.catalog.Catalog;
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
@@ -13,6 +14,7 @@ import io.jumpmq.broker.cluster.Member;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.broker.node.NodeId;
+import io.jumpmq.cluster.RedundantRequests.Asked;
 import io.jumpmq.cluster.link.Wire;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -22,14 +24,15 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The catalog log of a cluster. It sends each proposal to the Raft leader, and resends it if the leader may have lost
- * it. Every node evaluates the proposal when it applies its log entry, and this node then answers the proposer. If
- * there is no leader for longer than an election takes, proposals are refused at once, except those that {@linkplain
- * #changesNothing would change nothing}. It runs on the catalog's loop.
+ * it. Every node evaluates the proposal when it applies its log entry, and this node then answers the proposer. {@link
+ * RedundantRequests} need no entry. If there is no leader for longer than an election takes, proposals are refused at
+ * once, except those that {@linkplain #changesNothing would change nothing}. It runs on the catalog's loop.
  */
 public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Listener {
     /** The size limit of one request, and so of a log entry. */
@@ -65,6 +68,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     private final Peers peers;
     private final long propagationMillis;
     private final OwnRequests requests;
+    private final RedundantRequests redundant;
 
     /** The requests that this node, as the leader, appends when the turn ends. */
     private final List<byte[]> accepted = new ArrayList<>();
@@ -98,6 +102,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
         this.peers = peers;
         this.propagationMillis = propagationMillis;
         this.requests = new OwnRequests(self);
+        this.redundant = new RedundantRequests(loop, new ReadsAndAppends(), self.number() << 40);
     }
 
     @Override
@@ -142,6 +147,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     /** Stops following the log. What was written stays valid for the next start. */
     void stop() {
         stopped = true;
+        redundant.appendAll();
         if (engine != null) {
             engine.stop();
         }
@@ -186,12 +192,30 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     public void propose(Batch batch, Consumer<Outcome> answer) {
         Outcome known = outcomeAtOnce(batch);
         if (known == null) {
-            known = requests.add(batch, false, outcomes -> answer.accept(outcomes.get(0)), loop.nowMillis());
-        }
-        if (known != null) {
-            answer.accept(known);
+            submit(new Asked(batch, false, outcomes -> answer.accept(outcomes.get(0)), loop.nowMillis()));
         } else {
+            answer.accept(known);
+        }
+    }
+
+    private void submit(Asked request) {
+        // A request must not overtake this node's earlier ones, whose changes the catalog does not show yet.
+        boolean mayRead = requests.isEmpty() && catalog().cluster().has(CatalogFeature.READ_INDEX);
+        if (!mayRead || !redundant.offer(request)) {
+            redundant.appendAll();
+            enter(request);
+        }
+    }
+
+    /** Sends a request to the log. If a sequence of commands cannot enter it as a whole, its first command does. */
+    private void enter(Asked request) {
+        Outcome refusal = requests.add(request.batch(), request.isSequence(), request.answer(), request.askedMillis());
+        if (refusal == null) {
             handSoon();
+        } else if (request.isSequence()) {
+            enter(new Asked(request.batch().each().get(0), false, request.answer(), request.askedMillis()));
+        } else {
+            request.answer().accept(List.of(refusal));
         }
     }
 
@@ -240,10 +264,8 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
      */
     @Override
     public void proposeEach(Batch batch, Consumer<List<Outcome>> answer) {
-        boolean isSequence = batch.commands().size() > 1 && refusal() == null && !isDiskFull();
-
-        if (isSequence && requests.add(batch, true, answer, loop.nowMillis()) == null) {
-            handSoon();
+        if (batch.commands().size() > 1 && refusal() == null && !isDiskFull()) {
+            submit(new Asked(batch, true, answer, loop.nowMillis()));
         } else {
             CatalogLog.super.proposeEach(batch, answer);
         }
@@ -433,6 +455,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** Sends the waiting requests to the leader, which may have changed. */
     void leaderChanged() {
+        redundant.appendAll();
         if (!requests.isEmpty()) {
             handSoon();
         }
@@ -440,7 +463,40 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
 
     /** The lane to the leader has closed, and has lost the requests that were in flight on it. */
     void leaderDisconnected() {
+        redundant.appendAll();
         requests.laneLost();
+    }
+
+    /** Takes the leader's answer to this node's question for the read index. */
+    void readIndex(long round, long index) {
+        redundant.answered(round, index);
+    }
+
+    private final class ReadsAndAppends implements RedundantRequests.Log {
+        @Override
+        public Decision decide(Batch batch) {
+            return Objects.requireNonNull(machine, "attached").decide(batch);
+        }
+
+        @Override
+        public long appliedIndex() {
+            return ClusterCatalogLog.this.appliedIndex();
+        }
+
+        @Override
+        public void askForReadIndex(long round) {
+            NodeId leader = leader();
+            if (leader == null || leader.equals(self.node()) || !peers.isWritable(leader)) {
+                findReadIndex(index -> readIndex(round, index));
+            } else {
+                peers.askForReadIndex(leader, round);
+            }
+        }
+
+        @Override
+        public void append(Asked request) {
+            enter(request);
+        }
     }
 
     private void handSoon() {
@@ -508,6 +564,20 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     /**
+     * Finds an index that covers every change that was committed before this call. It gives {@link
+     * RedundantRequests#NO_INDEX} unless a majority confirms that this node still leads.
+     */
+    void findReadIndex(LongConsumer answer) {
+        Engine leading = leading();
+        if (leading == null) {
+            answer.accept(RedundantRequests.NO_INDEX);
+        } else {
+            leading.confirmLeadership(
+                    leads -> answer.accept(leads && alarm().isEmpty() ? appliedIndex() : RedundantRequests.NO_INDEX));
+        }
+    }
+
+    /**
      * Returns the requests to append: all of them, or only the removals if the disk is full. The senders repeat the
      * others.
      */
@@ -557,6 +627,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
     }
 
     private void tick() {
+        redundant.tick();
         if (stopped && requests.isEmpty()) {
             return;
         }
@@ -598,6 +669,7 @@ public final class ClusterCatalogLog implements CatalogLog, CatalogReplica.Liste
             engine.limitLog(replica.entryBytes());
         }
         followers.forEach(follower -> follower.accept(index));
+        redundant.applied();
     }
 
     @Override

@@ -417,6 +417,16 @@ public final class ClusterNode {
         }
 
         @Override
+        public void reads(NodeId node, long round) {
+            log.findReadIndex(index -> peers.tellReadIndex(node, round, index));
+        }
+
+        @Override
+        public void readIndex(long round, long index) {
+            log.readIndex(round, index);
+        }
+
+        @Override
         public void status(Incarnation node, Peers.Status reported) {
             status.received(node, reported);
             ClusterRecord cluster = log.catalog().cluster();

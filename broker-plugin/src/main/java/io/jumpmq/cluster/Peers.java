@@ -38,6 +38,8 @@ final class Peers {
     private static final int FORGOTTEN = 5;
     private static final int HEARTBEAT = 6;
     private static final int ABANDON = 7;
+    private static final int READ = 8;
+    private static final int READ_INDEX = 9;
 
     /** Receives the messages of other nodes. */
     interface Listener {
@@ -45,6 +47,11 @@ final class Peers {
 
         /** Another node's requests for the leader. */
         void requests(Incarnation origin, List<byte[]> requests);
+
+        /** A node asks the leader for the read index: see {@link RedundantRequests}. */
+        void reads(NodeId node, long round);
+
+        void readIndex(long round, long index);
 
         void status(Incarnation node, Status status);
 
@@ -192,6 +199,14 @@ final class Peers {
         send(node, Wire.writeUuid(Fragments.newMessage().writeByte(ABANDON), member.value()));
     }
 
+    void askForReadIndex(NodeId leader, long round) {
+        send(leader, Fragments.newMessage().writeByte(READ).writeLong(round));
+    }
+
+    void tellReadIndex(NodeId node, long round, long index) {
+        send(node, Fragments.newMessage().writeByte(READ_INDEX).writeLong(round).writeLong(index));
+    }
+
     void await(NodeId node, long index) {
         send(node, Fragments.newMessage().writeByte(AWAIT).writeLong(index));
     }
@@ -221,6 +236,8 @@ final class Peers {
         switch (in.readByte()) {
             case ENGINE -> listener.engine(MessageCodec.decode(in, new Voter(from.node())));
             case REQUESTS -> listener.requests(from, Wire.readList(in, Wire::readBytes));
+            case READ -> listener.reads(from.node(), in.readLong());
+            case READ_INDEX -> listener.readIndex(in.readLong(), in.readLong());
             case STATUS -> listener.status(from, Status.read(in));
             case AWAIT -> listener.awaits(from.node(), in.readLong());
             case FORGOTTEN -> listener.forgotten(in.readLong());

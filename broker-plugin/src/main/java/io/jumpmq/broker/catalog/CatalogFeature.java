@@ -96,6 +96,8 @@ public enum CatalogFeature {
 
     /** A message's correlation id and message id may be binary. Earlier nodes cannot decode such a message. */
     BINARY_IDS(11, Start.KNOWN),
+    /** The catalog's leader tells other nodes Raft's read index, so that a repeated declaration needs no log entry. */
+    READ_INDEX(11, Start.KNOWN),
     /** A ring is {@linkplain RingOrdering ordered} unless a setting says otherwise, and an ordered ring refuses no change. */
     DEFAULT_ORDER(11, Start.RAISED);
 

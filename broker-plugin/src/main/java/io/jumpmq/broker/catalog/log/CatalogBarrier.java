@@ -13,9 +13,8 @@ import java.util.concurrent.CompletableFuture;
  * Waits until this node or router has applied every change that the cluster committed before the call. Use it before
  * you tell a client, from the local catalog, that an object is gone or that a change has nothing to do.
  *
- * <p>It sends a command without effect through the log, which takes one round of consensus and needs a quorum. The log
- * refuses that command with NOT_FOUND, but only after it has applied all earlier entries. A standalone node
- * is never behind, and answers at once.
+ * <p>It proposes a command without effect, which takes one round trip to a majority. The log refuses that command with
+ * NOT_FOUND, but only after it has applied all earlier entries. A standalone node is never behind, and answers at once.
  */
 public final class CatalogBarrier {
     private static final List<Command> NOTHING = List.of(Command.DeleteQueue.ofNothing());
