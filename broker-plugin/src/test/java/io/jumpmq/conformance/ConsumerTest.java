@@ -276,6 +276,19 @@ class ConsumerTest {
     }
 
     @Test
+    void aQuorumQueueWithASingleActiveConsumerIgnoresTheFlagExclusive() throws Exception {
+        String queue = broker.newQueueName();
+        broker.channel()
+                .queueDeclare(
+                        queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+        for (int consumer = 0; consumer < 2; consumer++) {
+            Channel channel = broker.channel();
+            assertThat(channel.basicConsume(queue, true, "c" + consumer, false, true, null, new Inbox(channel)))
+                    .isEqualTo("c" + consumer);
+        }
+    }
+
+    @Test
     void aPriorityQueueServesTheHighestFirst() throws Exception {
         String queue = broker.queue(Map.of("x-max-priority", 5));
         for (int priority : new int[] {1, 5, 3, 9, 0}) {

@@ -3,6 +3,7 @@ package io.jumpmq.app.watchdog;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.Connections;
+import io.jumpmq.session.ConsumerInfo;
 
 /** Closes the connections whose keys the cluster may have given to other consumers. */
 final class KeyHolders {
@@ -32,7 +33,8 @@ final class KeyHolders {
     private static boolean holdsKeys(ChannelInfo channel) {
         return channel.unacknowledged() > 0
                 && channel.consumers().stream()
-                        .map(consumer -> consumer.queue().settings())
-                        .anyMatch(queue -> queue.quorum() && (queue.elastic() != null || queue.singleActiveConsumer()));
+                        .map(ConsumerInfo::queue)
+                        .anyMatch(queue ->
+                                queue.settings().quorum() && (queue.isElastic() || queue.hasSingleActiveConsumer()));
     }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.exchange.BindingRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.ModulusHashExchange;
 import io.jumpmq.broker.exchange.WaitingRouter;
 import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.metrics.ExchangeCounters;
@@ -72,7 +73,7 @@ public final class ExchangeRecord implements Destination {
         policy = newPolicy;
         ordering = hasRing() ? RingOrdering.of(declared.arguments(), newPolicy) : null;
         retireAfterMillis = retireAfterMillis(newPolicy);
-        spreadsConsumers = hasRing()
+        spreadsConsumers = canSpreadConsumers()
                 && Boolean.TRUE.equals(
                         RingSettings.setting(RingSettings.SPREAD_CONSUMERS, declared.arguments(), newPolicy));
         String argument = declared.arguments().text("alternate-exchange");
@@ -253,11 +254,16 @@ public final class ExchangeRecord implements Destination {
     }
 
     /**
-     * Whether it is a ring with {@link RingSettings#SPREAD_CONSUMERS}. That takes effect once all nodes know {@link
+     * Whether it is a ring or a modulus exchange with {@link RingSettings#SPREAD_CONSUMERS}. That takes effect once all nodes know {@link
      * ClusterRecord#SPREAD_CONSUMERS}.
      */
     public boolean spreadsConsumers() {
         return spreadsConsumers;
+    }
+
+    /** Whether it gives each key to one destination. */
+    boolean canSpreadConsumers() {
+        return hasRing() || routingType.equals(ModulusHashExchange.NAME);
     }
 
     public Router router() {

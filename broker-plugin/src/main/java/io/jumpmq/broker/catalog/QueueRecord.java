@@ -53,6 +53,7 @@ public final class QueueRecord implements Destination {
 
     private volatile @Nullable QueuePort port;
     private volatile boolean isDeleted;
+    private volatile boolean isGivenSingleActive;
     private volatile long epoch;
 
     /** The steps that all policies take to match its name; see {@link PolicyCost}. Only the catalog's loop uses it. */
@@ -103,6 +104,19 @@ public final class QueueRecord implements Destination {
         settings = SETTINGS.intern(QueueArguments.settings(
                 current, policy, memberWeights, tenantOverrides, change == null ? 0 : change.keyChanges()));
         return !settings.equals(before);
+    }
+
+    /**
+     * Whether it has a single active consumer, by its argument or because an exchange {@linkplain ExchangeRecord#spreadsConsumers
+     * spreads its consumers}. Each node derives the latter at its own pace, so no decision of the catalog may read this.
+     */
+    public boolean hasSingleActiveConsumer() {
+        return settings.singleActiveConsumer() || (isGivenSingleActive && !isElastic());
+    }
+
+    /** See {@link #hasSingleActiveConsumer}. */
+    public void giveSingleActiveConsumer(boolean on) {
+        isGivenSingleActive = on;
     }
 
     /** Whether it spreads keys over its consumers. */

@@ -95,7 +95,9 @@ public final class RingSettings {
     /** Why the value of an argument or of a policy key does not take effect; null if it does. */
     static @Nullable String whyIgnored(String key, @Nullable Object given, ExchangeRecord exchange) {
         Object value = parse(key, given);
-        if (!(exchange.router() instanceof ConsistentHashRouter router)) {
+        if (key.equals(SPREAD_CONSUMERS) && !exchange.canSpreadConsumers()) {
+            return "it applies only to consistent-hash and modulus exchanges";
+        } else if (!key.equals(SPREAD_CONSUMERS) && !exchange.hasRing()) {
             return "it applies only to consistent-hash exchanges";
         } else if (key.equals(SEED)) {
             return exchange.ignoresSeed()
@@ -111,8 +113,9 @@ public final class RingSettings {
             return null;
         }
         boolean hasExchanges = exchange.ordering() != null
-                && router.state().weights().keySet().stream()
-                        .anyMatch(member -> !member.destination().isQueue());
+                && ((ConsistentHashRouter) exchange.router())
+                        .state().weights().keySet().stream()
+                                .anyMatch(member -> !member.destination().isQueue());
         return hasExchanges
                 ? "exchanges are bound to the ring, and their keys are not kept in order; bind only queues"
                 : null;

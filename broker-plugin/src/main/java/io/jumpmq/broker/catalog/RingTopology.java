@@ -163,33 +163,72 @@ public final class RingTopology {
     }
 
     /**
-     * For each ring that {@linkplain ExchangeRecord#spreadsConsumers spreads its consumers}, the weights of its queues that have a
-     * single active consumer. A queue behind exchanges has the weight of the destinations that lead to it. A queue that has left the
-     * ring has none. A queue of several such rings counts for one: the first by name to which it is bound, or else the first by
-     * name. Only the catalog's loop may call this.
+     * For each exchange that {@linkplain ExchangeRecord#spreadsConsumers spreads its consumers}, the weights of its classic and quorum
+     * queues. Each binding of a modulus exchange has the weight 1. A queue behind exchanges has the weight of the destinations that
+     * lead to it. A queue that has left the ring has none. A queue of several such exchanges counts for one: the first by name to
+     * which it is bound, or else the first by name. Only the catalog's loop may call this.
      */
     public Map<ExchangeRecord, Map<QueueRecord, Integer>> spreadQueues() {
         Map<ExchangeRecord, Map<QueueRecord, Integer>> byRing = new LinkedHashMap<>();
         Map<QueueRecord, ExchangeRecord> ringOf = new HashMap<>();
-        for (ExchangeRecord ring : rings()) {
-            if (ring.spreadsConsumers()) {
-                byRing.put(ring, weights(ring));
-                destinations(ring, QueueRecord.class).forEach(queue -> ringOf.putIfAbsent(queue, ring));
-            }
+        for (ExchangeRecord ring : spreading()) {
+            byRing.put(ring, weights(ring));
+            boundQueues(ring).forEach(queue -> ringOf.putIfAbsent(queue, ring));
         }
         byRing.forEach((ring, weights) -> weights.keySet()
-                .removeIf(queue -> !queue.settings().singleActiveConsumer()
-                        || !ring.equals(ringOf.computeIfAbsent(queue, unused -> ring))));
+                .removeIf(queue -> queue.isElastic() || !ring.equals(ringOf.computeIfAbsent(queue, unused -> ring))));
         return byRing;
+    }
+
+    /** The queues that have left a ring which spreads its consumers, and may still have its messages. */
+    public Set<QueueRecord> queuesLeavingSpreadRings() {
+        Set<QueueRecord> queues = new LinkedHashSet<>();
+        for (ExchangeRecord ring : rings()) {
+            if (ring.spreadsConsumers()) {
+                directQueues(ring).entrySet().stream()
+                        .filter(queue -> queue.getValue() != Role.BOUND)
+                        .forEach(queue -> queues.add(queue.getKey()));
+            }
+        }
+        formerRings().entrySet().stream()
+                .filter(former -> former.getValue().spreadsConsumers())
+                .map(Map.Entry::getKey)
+                .sorted(Comparator.comparing(QueueRecord::name))
+                .forEach(queues::add);
+        return queues;
+    }
+
+    private List<ExchangeRecord> spreading() {
+        return vhost.exchanges().stream()
+                .filter(ExchangeRecord::spreadsConsumers)
+                .sorted(Comparator.comparing(ExchangeRecord::name))
+                .toList();
+    }
+
+    /** The queues to which a ring or a modulus exchange routes directly. Only the catalog's loop may call this. */
+    public static Stream<QueueRecord> boundQueues(ExchangeRecord exchange) {
+        return weightsOfDestinations(exchange).keySet().stream()
+                .filter(QueueRecord.class::isInstance)
+                .map(QueueRecord.class::cast);
+    }
+
+    private static Map<Destination, Integer> weightsOfDestinations(ExchangeRecord exchange) {
+        Map<Destination, Integer> weights = new LinkedHashMap<>();
+        if (exchange.router() instanceof ConsistentHashRouter ring) {
+            ring.state().weights().forEach((member, weight) -> weights.put(member.destination(), weight));
+        } else {
+            boundTo(exchange).forEach(destination -> weights.merge(destination, 1, Integer::sum));
+        }
+        return weights;
     }
 
     private Map<QueueRecord, Integer> weights(ExchangeRecord ring) {
         Map<QueueRecord, Integer> weights = new LinkedHashMap<>();
-        ((ConsistentHashRouter) ring.router()).state().weights().forEach((member, weight) -> {
-            if (member.destination() instanceof ExchangeRecord exchange) {
+        weightsOfDestinations(ring).forEach((destination, weight) -> {
+            if (destination instanceof ExchangeRecord exchange) {
                 queuesBehind(List.of(exchange), RingTopology::boundTo)
                         .forEach(queue -> weights.merge(queue, weight, Integer::sum));
-            } else if (member.destination() instanceof QueueRecord queue) {
+            } else if (destination instanceof QueueRecord queue) {
                 weights.merge(queue, weight, Integer::sum);
             }
         });

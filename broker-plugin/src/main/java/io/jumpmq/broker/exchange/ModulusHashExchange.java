@@ -12,9 +12,11 @@ import java.util.List;
 
 /** Routes along one binding: the hash of the routing key, modulo the number of bindings. */
 public final class ModulusHashExchange implements ExchangeType {
+    public static final String NAME = "x-modulus-hash";
+
     @Override
     public String name() {
-        return "x-modulus-hash";
+        return NAME;
     }
 
     @Override

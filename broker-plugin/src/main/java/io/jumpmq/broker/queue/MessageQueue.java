@@ -387,6 +387,11 @@ public final class MessageQueue {
                 place, () -> settings().consumerTimeoutMillis().orElse(0), parts.output()::handedOver, nowMillis);
     }
 
+    /** See {@link Consumers#setSingleActive}. A call of {@link #tick} must follow. */
+    public void setSingleActive(boolean on) {
+        consumers.setSingleActive(on, settings().quorum());
+    }
+
     // For resumptions. These calls deliver nothing, so that several of them take effect together. Call tick() after the
     // last one.
 

@@ -210,7 +210,7 @@ public final class QueueRegistry {
         context.counters().events().count(NodeCounters.Event.QUEUE_CREATED);
         local.put(storeId, leader);
         activity.add(storeId);
-        if (spread.placeOf(leader.record()) != null) {
+        if (leader.record().hasSingleActiveConsumer()) {
             leader.placeChanged();
         }
         return leader;

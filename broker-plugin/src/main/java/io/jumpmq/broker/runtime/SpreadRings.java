@@ -2,6 +2,7 @@ package io.jumpmq.broker.runtime;
 
 import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Tells the queues of the rings that have {@code x-spread-consumers} their {@linkplain RingShares.Place places}. It reads those rings
  * shortly after the catalog has changed, so a series of binds costs one reading. It does nothing while no ring has the setting. It
  * runs on the catalog's loop.
+ *
+ * <p>It also gives those queues a single active consumer. A bound queue gets that at once, before its first message. A queue that
+ * leaves the ring keeps it for its backlog.
  */
 public final class SpreadRings {
     private static final long READ_DELAY_MILLIS = 250;
@@ -32,6 +36,7 @@ public final class SpreadRings {
 
     private Map<ExchangeRecord, RingShares> shares = Map.of();
     private volatile Map<QueueRecord, RingShares.Place> places = Map.of();
+    private final Set<QueueRecord> singleActive = new LinkedHashSet<>();
     private boolean isReadScheduled;
 
     SpreadRings(QueueContext context) {
@@ -39,9 +44,21 @@ public final class SpreadRings {
     }
 
     public void applied(Change change) {
-        ChangedSettings.exchanges(change, context.commands().catalog())
+        Catalog catalog = context.commands().catalog();
+        ChangedSettings.exchanges(change, catalog)
                 .filter(ExchangeRecord::spreadsConsumers)
-                .forEach(ring -> vhosts.add(ring.vhost()));
+                .forEach(ring -> {
+                    vhosts.add(ring.vhost());
+                    RingTopology.boundQueues(ring).forEach(queue -> setSingleActive(queue, true));
+                });
+        if (change instanceof Change.BindingAdded bound
+                && bound.kind() == DestinationKind.QUEUE
+                && vhosts.contains(bound.vhost())) {
+            VirtualHost vhost = catalog.requireVhost(bound.vhost());
+            if (vhost.requireExchange(bound.source()).spreadsConsumers()) {
+                setSingleActive(vhost.requireQueue(bound.destination()), true);
+            }
+        }
         if (!vhosts.isEmpty() && !isReadScheduled) {
             isReadScheduled = true;
             context.commands().loop().schedule(this::read, READ_DELAY_MILLIS);
@@ -58,12 +75,14 @@ public final class SpreadRings {
         Catalog catalog = context.commands().catalog();
         Map<ExchangeRecord, RingShares> nextShares = new HashMap<>();
         Map<QueueRecord, RingShares.Place> next = new LinkedHashMap<>();
+        Set<QueueRecord> nextSingleActive = new LinkedHashSet<>();
         for (String name : List.copyOf(vhosts)) {
             VirtualHost vhost = catalog.vhost(name);
             if (vhost == null || vhost.exchanges().stream().noneMatch(ExchangeRecord::spreadsConsumers)) {
                 vhosts.remove(name);
             } else {
                 RingTopology topology = new RingTopology(vhost);
+                nextSingleActive.addAll(topology.queuesLeavingSpreadRings());
                 topology.spreadQueues().forEach((ring, weights) -> {
                     nextShares.put(ring, sharesOf(ring, weights));
                     place(weights.keySet(), nextShares.get(ring), waitTimeoutMillis(topology, ring), next);
@@ -71,7 +90,24 @@ public final class SpreadRings {
             }
         }
         shares = nextShares;
+        nextSingleActive.addAll(next.keySet());
+        nextSingleActive.forEach(queue -> setSingleActive(queue, true));
         publish(next);
+        List.copyOf(singleActive).forEach(queue -> setSingleActive(queue, nextSingleActive.contains(queue)));
+    }
+
+    private void setSingleActive(QueueRecord queue, boolean on) {
+        if (!queue.settings().singleActiveConsumer() && (on ? singleActive.add(queue) : singleActive.remove(queue))) {
+            queue.giveSingleActiveConsumer(on);
+            tell(queue);
+        }
+    }
+
+    private void tell(QueueRecord queue) {
+        RunningQueue leader = context.queues().running(queue);
+        if (leader != null) {
+            leader.placeChanged();
+        }
     }
 
     /** An unchanged ring keeps its object, so that its queues notice nothing. */
@@ -102,9 +138,8 @@ public final class SpreadRings {
         Set<QueueRecord> all = new LinkedHashSet<>(last.keySet());
         all.addAll(next.keySet());
         for (QueueRecord queue : all) {
-            RunningQueue leader = context.queues().running(queue);
-            if (leader != null && !Objects.equals(last.get(queue), next.get(queue))) {
-                leader.placeChanged();
+            if (!Objects.equals(last.get(queue), next.get(queue))) {
+                tell(queue);
             }
         }
     }

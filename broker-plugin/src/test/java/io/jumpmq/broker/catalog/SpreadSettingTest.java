@@ -89,7 +89,7 @@ class SpreadSettingTest {
     }
 
     @Test
-    void onlyQueuesWithASingleActiveConsumerThatGetTheRingsKeysCount() {
+    void onlyPlainQueuesThatGetTheRingsKeysCount() {
         ExchangeRecord ring = ring("ring", ON);
         bindQueue("ring", "bound", SINGLE, 3);
         bindQueue("ring", "shared", Map.of(), 1);
@@ -97,7 +97,29 @@ class SpreadSettingTest {
         bindQueue("ring", "retiring", SINGLE, 1);
         node.run(new Command.RetireQueues(V, "ring", List.of("retiring"), OptionalLong.empty()));
 
-        assertThat(weights(ring)).isEqualTo(Map.of("bound", 3));
+        assertThat(weights(ring)).isEqualTo(Map.of("bound", 3, "shared", 1));
+    }
+
+    @Test
+    void eachBindingOfAModulusExchangeHasTheWeightOne() {
+        ExchangeRecord modulus = exchange("modulus", "x-modulus-hash", ON);
+        bindQueue("modulus", "once", SINGLE, 5);
+        bindQueue("modulus", "twice", Map.of(), 5);
+        bind("modulus", DestinationKind.QUEUE, "twice", 6);
+
+        assertThat(weights(modulus)).isEqualTo(Map.of("once", 1, "twice", 2));
+    }
+
+    @Test
+    void aPolicyThatAppliesOnlyToOtherTypesHasAWarning() {
+        Command.SetPolicy set = policy(true);
+        node.run(set);
+        assertThat(SpreadWarning.of(node.vhost(), set.policy()).orElseThrow())
+                .startsWith("spread-consumers has no effect on the direct exchange 'amq.direct' and ");
+
+        exchange("modulus", "x-modulus-hash", Map.of());
+
+        assertThat(SpreadWarning.of(node.vhost(), set.policy())).isEmpty();
     }
 
     @Test

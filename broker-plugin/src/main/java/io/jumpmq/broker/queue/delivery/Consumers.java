@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.OutageGate;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -28,6 +29,10 @@ public final class Consumers implements OutageGate {
     private final List<QueueConsumer> draining = new ArrayList<>();
 
     private boolean singleActive;
+
+    /** Whether the queue has a single active consumer without having been declared with one. */
+    private boolean isSingleActiveGiven;
+
     private Dispatcher dispatcher;
     private boolean prefersNewest;
 
@@ -45,7 +50,10 @@ public final class Consumers implements OutageGate {
         if (isShovel(consumer) && all.stream().anyMatch(other -> other.tag().equals(consumer.tag()))) {
             return false;
         }
-        return singleActive ? !consumer.exclusive() : active() == null && (!consumer.exclusive() || all.isEmpty());
+        if (singleActive && !isSingleActiveGiven) {
+            return !consumer.exclusive();
+        }
+        return all.isEmpty() || (!consumer.exclusive() && !all.iterator().next().exclusive());
     }
 
     /** Whether a shovel of this cluster has unacknowledged deliveries. */
@@ -117,10 +125,33 @@ public final class Consumers implements OutageGate {
         dispatcher.remove(new ArrayList<>(all));
         dispatcher = successor;
         singleActive = false;
+        isSingleActiveGiven = false;
         predecessors.clear();
         gone.forEach(successor::add); // Each then belongs to a member, as if it had left this dispatcher.
         successor.remove(gone);
         all.forEach(successor::add);
+    }
+
+    /**
+     * Gives a plain queue a single active consumer although it was declared without one, or ends that. The consumer with the most
+     * unsettled deliveries becomes active. It does not wait for those of the others, which have had no order to keep.
+     *
+     * @param allowsTakeover see {@link SingleActiveDispatcher}
+     */
+    public void setSingleActive(boolean on, boolean allowsTakeover) {
+        if (on ? !(dispatcher instanceof RoundRobinDispatcher) : !isSingleActiveGiven) {
+            return;
+        }
+        dispatcher.remove(new ArrayList<>(all));
+        dispatcher = on ? new SingleActiveDispatcher(allowsTakeover) : new RoundRobinDispatcher(control);
+        singleActive = on;
+        isSingleActiveGiven = on;
+        if (!on) {
+            predecessors.clear();
+        }
+        all.stream()
+                .sorted(Comparator.comparingInt(QueueConsumer::unacknowledged).reversed())
+                .forEach(dispatcher::add);
     }
 
     /** See {@link Dispatcher#prepareDeliveries}. */

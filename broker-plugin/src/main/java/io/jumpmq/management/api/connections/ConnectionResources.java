@@ -433,7 +433,8 @@ public final class ConnectionResources {
         map.put("prefetch_count", consumer.prefetch());
         map.put("consumer_timeout", consumer.timeoutMillis());
         map.put("active", consumer.active());
-        map.put("activity_status", consumer.active() ? "up" : "waiting");
+        String activeStatus = consumer.queue().hasSingleActiveConsumer() ? "single_active" : "up";
+        map.put("activity_status", consumer.active() ? activeStatus : "waiting");
         map.put("arguments", Json.of(consumer.arguments()));
         Documents.ignored(map, IgnoredSettings.ofConsumer(consumer.queue(), consumer.arguments()));
         map.put("channel_details", channel);

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.PolicyConflict;
 import io.jumpmq.broker.catalog.RetirementPermissions;
+import io.jumpmq.broker.catalog.SpreadWarning;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.Listing;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -215,9 +217,11 @@ public final class PolicyResources {
 
     private static Map<String, @Nullable Object> document(InVhost one, int nodes) {
         Map<String, @Nullable Object> document = document(one.vhost.name(), one.policy);
-        Stream.concat(
-                        MissingReplicas.of(one.policy, nodes).stream(),
-                        AtMostOnceWarning.of(one.vhost, one.policy).stream())
+        Stream.of(
+                        MissingReplicas.of(one.policy, nodes),
+                        AtMostOnceWarning.of(one.vhost, one.policy),
+                        SpreadWarning.of(one.vhost, one.policy))
+                .flatMap(Optional::stream)
                 .reduce((earlier, later) -> earlier + ". Also, " + later)
                 .ifPresent(warning -> document.put("warning", warning));
         return Documents.conflicts(Documents.ignored(document, IgnoredSettings.of(one.policy)), one.conflicts);

@@ -234,8 +234,8 @@ public final class QueueDocuments {
                 leader == null ? 0 : leader.consumerCapacity(node.clock().nowMillis());
         map.put("consumer_utilisation", capacity);
         map.put("consumer_capacity", capacity);
-        map.put("exclusive_consumer_tag", queue.settings().singleActiveConsumer() ? null : figures.activeTag());
-        map.put("single_active_consumer_tag", queue.settings().singleActiveConsumer() ? figures.activeTag() : null);
+        map.put("exclusive_consumer_tag", queue.hasSingleActiveConsumer() ? null : figures.activeTag());
+        map.put("single_active_consumer_tag", queue.hasSingleActiveConsumer() ? figures.activeTag() : null);
         Documents.policies(map, queue);
         if (queue.settings().quorum()) {
             addDeliveryLimit(map, queue);

@@ -148,7 +148,7 @@ public final class RingQueueProblems {
                             innocent),
                     reading("running"));
         }
-        String capacity = queue.settings().singleActiveConsumer() ? MORE_WORKERS : MORE_CAPACITY;
+        String capacity = queue.hasSingleActiveConsumer() ? MORE_WORKERS : MORE_CAPACITY;
         return problem.next(
                 VerdictDocument.sentences(
                         status.prefetch().orElse(1) == 1 ? "" : LOWER_PREFETCH,
