@@ -229,8 +229,8 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /** The most frequent keys. */
-        public HotKeys hotKeys() {
-            return hotKeys.current();
+        public SharedHotKeys hotKeys() {
+            return hotKeys;
         }
 
         /** Its last changes, the newest first. Any thread. */

@@ -95,7 +95,12 @@ public final class HotKeys {
         }
         count.count += messages;
         sampled += messages;
-        if (sampled >= fadeAt) {
+        fadeBelow(fadeAt);
+    }
+
+    /** Halves all counts until they add up to less than this limit. */
+    synchronized void fadeBelow(long limit) {
+        while (sampled >= limit) {
             sampled /= 2;
             evicted /= 2;
             counts.values().forEach(each -> {

@@ -8,9 +8,24 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * A {@link HotKeys} instance that all event loops feed. Each loop buffers its sampled keys, and takes the shared lock
  * only once per {@value #BATCH} samples, which is about once per 2,048 messages. A separate instance per loop would not
  * work, because the old counts of an idle loop would never fade.
+ *
+ * <p>The sample holds about as many messages as the ring now routes in a minute, so earlier traffic fades as soon as new traffic
+ * replaces it. A ring without traffic keeps its sample.
  */
-final class SharedHotKeys {
+public final class SharedHotKeys {
     private static final int BATCH = 64;
+
+    /** The interval at which {@link #age} must be called. */
+    public static final int TICK_SECONDS = 5;
+
+    private static final int TICKS_PER_MINUTE = 60 / TICK_SECONDS;
+    private static final double DECAY_PER_TICK = Math.pow(0.5, 1.0 / TICKS_PER_MINUTE);
+
+    /** The sample of a quiet ring grows to this size, and so covers a longer time. A smaller one would tell little. */
+    private static final int MIN_SAMPLES = 512;
+
+    /** The present rate is measured over at least this many samples. */
+    private static final int SAMPLES_PER_RATE = 32;
 
     private final HotKeys keys = new HotKeys();
 
@@ -22,6 +37,12 @@ final class SharedHotKeys {
 
     @SuppressWarnings("ThreadLocalUsage") // One buffer per exchange and loop.
     private final ThreadLocal<List<HotKeys.Key>> ownBuffer = ThreadLocal.withInitial(this::newBuffer);
+
+    // The samples and the ticks since the rate was last measured, and the result of recentMessages. The lock of keys
+    // guards them.
+    private long newSamples;
+    private long ticks;
+    private double recentMessages;
 
     private List<HotKeys.Key> newBuffer() {
         List<HotKeys.Key> buffer = new ArrayList<>();
@@ -46,14 +67,41 @@ final class SharedHotKeys {
     }
 
     /** Returns the shared {@link HotKeys} after adding all buffered samples to it. Any thread may call it. */
-    HotKeys current() {
+    public HotKeys current() {
         buffers.forEach(this::merge);
         return keys;
     }
 
+    /** Lets {@value #TICK_SECONDS} seconds pass. Any thread may call it. */
+    public void age() {
+        buffers.forEach(this::merge);
+        synchronized (keys) {
+            // It stays positive, so that a ring that has long been idle on all nodes keeps its hot keys.
+            recentMessages = Math.max(recentMessages * DECAY_PER_TICK, Math.min(recentMessages, 1e-9));
+            ticks++;
+            if (newSamples >= SAMPLES_PER_RATE) {
+                keys.fadeBelow(Math.max(MIN_SAMPLES, newSamples * TICKS_PER_MINUTE / ticks));
+                newSamples = 0;
+                ticks = 0;
+            }
+        }
+    }
+
+    /** An estimate of the routed messages, in which a message's weight halves each minute. Any thread may call it. */
+    public double recentMessages() {
+        buffers.forEach(this::merge);
+        synchronized (keys) {
+            return recentMessages;
+        }
+    }
+
     private void merge(List<HotKeys.Key> buffer) {
         synchronized (buffer) {
-            keys.seeAll(buffer);
+            synchronized (keys) {
+                keys.seeAll(buffer);
+                newSamples += buffer.size();
+                recentMessages += (double) HotKeys.ONE_IN * buffer.size();
+            }
             buffer.clear();
         }
     }

@@ -156,8 +156,8 @@ final class RingMetrics {
                 labels);
         families.gauge(
                 "ring_hottest_key_ratio",
-                "Estimated share of messages with the most frequent key",
-                router.hotKeys().atLeast(0).stream()
+                "Estimated share of recent messages with the most frequent key",
+                router.hotKeys().current().atLeast(0).stream()
                         .findFirst()
                         .map(hot -> hot.share())
                         .orElse(0.0),

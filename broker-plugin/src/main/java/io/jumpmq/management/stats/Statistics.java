@@ -5,6 +5,7 @@ import io.jumpmq.broker.OperatorChannel;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.management.http.Call;
@@ -111,6 +112,9 @@ public final class Statistics {
                         exchange,
                         exchange.counters().in(),
                         exchange.counters().out());
+                if (exchange.router() instanceof ConsistentHashRouter ring) {
+                    ring.hotKeys().age();
+                }
             }
             noteLevels(sample, nowMillis, new Key(vhost.name(), Of.DEPTHS), inVhost);
             add(depth, inVhost);

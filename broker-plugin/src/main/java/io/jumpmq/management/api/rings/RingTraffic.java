@@ -39,13 +39,13 @@ final class RingTraffic {
     private KeySample.Snapshot keys = KeySample.Snapshot.EMPTY;
 
     /**
-     * The estimated number of messages of each hot key, by its hash. Summing counts instead of shares gives a busy node
+     * The estimated number of recent messages of each hot key, by its hash. Summing counts instead of shares gives a busy node
      * more weight than an idle one.
      */
     private final Map<Long, Double> messagesByHash = new HashMap<>();
 
     private final Map<Long, byte[]> keysByHash = new HashMap<>();
-    private long messages;
+    private double messages;
 
     /**
      * Adds up the nodes' counts. The counts of routed and unroutable messages include only the epoch of {@code state}.
@@ -73,7 +73,7 @@ final class RingTraffic {
         }
         Map<String, Double> shares = new HashMap<>();
         Map<String, Long> hashes = new HashMap<>();
-        for (HotKeys.HotKey hot : router.hotKeys().atLeast(0)) {
+        for (HotKeys.HotKey hot : router.hotKeys().current().atLeast(0)) {
             shares.putIfAbsent(HEX.formatHex(hot.key()), hot.share());
             hashes.putIfAbsent(HEX.formatHex(hot.key()), hot.hash());
         }
@@ -85,7 +85,8 @@ final class RingTraffic {
         map.put(RingDeadEnds.FIELD, RingDeadEnds.part(vhost, state));
         map.put("sample_bound", keys.bound());
         map.put("sample", keys.hashes());
-        map.put("messages", Math.max(messages, router.hotKeys().sampled()));
+        map.put("messages", Math.max(messages, router.hotKeys().current().sampled()));
+        map.put("recent_messages", router.hotKeys().recentMessages());
         map.put("key_shares", shares);
         map.put("key_hashes", hashes);
         return map;
@@ -106,7 +107,9 @@ final class RingTraffic {
         keys = keys.union(new KeySample.Snapshot(
                 part.path("sample_bound").asLong(),
                 part.path("sample").valueStream().mapToLong(JsonNode::asLong).toArray()));
-        long weight = part.path("messages").asLong();
+        // Release 1.1.0 reports only its total.
+        double weight =
+                part.path("recent_messages").asDouble(part.path("messages").asDouble());
         messages += weight;
         for (Map.Entry<String, JsonNode> share : part.path("key_shares").properties()) {
             byte[] key = HEX.parseHex(share.getKey());
