@@ -83,11 +83,6 @@ class MinimalChangeTest {
         return run.err().strip();
     }
 
-    /** Runs the command with which a refusal ends. */
-    private String follow(String refusal) {
-        return succeed(refusal.substring(refusal.lastIndexOf("jumpmq ring ") + "jumpmq ring ".length()) + " --yes");
-    }
-
     private String weights() {
         Map<String, Integer> weights = new TreeMap<>();
         api.get("rings/%2F/x")
@@ -191,24 +186,20 @@ class MinimalChangeTest {
     }
 
     @Test
-    void aSmallRingIsRefusedWithAdviceThatWorksForADrain() throws Exception {
+    void aSmallRingIsRefusedWithTheAdviceThatMovesTheFewestKeys() throws Exception {
         declare(Map.of(), 1, 1, 1, 1);
 
-        String refusal = refuse("drain x a --minimal --yes");
-
-        assertThat(refusal).contains("too small", "Without --minimal, the change moves 41.7%", "moves 74.3%");
-        assertThat(follow(refusal)).contains("74.3% of all keys move");
-        assertThat(succeed("drain x a --minimal --yes")).contains("25.0% of all keys move");
+        assertThat(refuse("drain x a --minimal --yes").strip())
+                .contains("too small")
+                .endsWith("Omit --minimal; the change then moves 41.7% of all keys");
+        assertThat(succeed("drain x a --yes")).contains("41.7% of all keys move");
     }
 
     @Test
-    void aSmallRingIsRefusedWithAdviceThatGivesTheWantedShares() throws Exception {
+    void aPreviewDoesNotAdviseTheOptionToASmallRing() throws Exception {
         declare(Map.of(), 1, 1);
+
         assertThat(succeed("preview x a=10 b=15")).contains("--minimal would avoid that, but");
-
-        follow(refuse("set x c=1 --minimal --yes"));
-
-        assertThat(weights()).isEqualTo("{a=100, b=100, c=100}");
     }
 
     @Test

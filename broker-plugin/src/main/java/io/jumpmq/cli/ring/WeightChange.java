@@ -7,7 +7,6 @@ import io.jumpmq.management.api.rings.MinimalChange;
 import io.jumpmq.management.api.rings.MinimalReport;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
-import io.jumpmq.text.Shell;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -42,7 +41,7 @@ final class WeightChange {
             if (!isMinimal) {
                 return unscaled(ring, console);
             }
-            MinimalReport<String> report = scale(ring, "--file " + Shell.quote(file.toString()));
+            MinimalReport<String> report = scale(ring);
             misfit(report).ifPresent(reason -> {
                 throw new UsageException(reason);
             });
@@ -53,12 +52,12 @@ final class WeightChange {
             if (!isMinimal) {
                 return unscaled(ring, console);
             }
-            MinimalReport<String> report = scale(ring, live.arguments());
+            MinimalReport<String> report = scale(ring);
             // The first run of this command has scaled the weights that it does not name. Scaling against those again
             // would move more keys with each run.
             Optional<MinimalReport<String>> made = report.change().isRelative()
                     ? live.beforeLastChange(ring.epoch())
-                            .map(earlier -> scale(earlier, live.arguments()))
+                            .map(this::scale)
                             .filter(earlier -> earlier.change().leadsTo(ring))
                     : Optional.empty();
             if (made.isPresent()) {
@@ -70,10 +69,10 @@ final class WeightChange {
             return scaled(ring, report, false, console);
         }
 
-        private MinimalReport<String> scale(RingState<String> ring, String arguments) {
+        private MinimalReport<String> scale(RingState<String> ring) {
             return new MinimalReport<>(
                     new MinimalChange<>(ring, named),
-                    new MinimalReport.Names<>(arguments, RingFile::shown, name -> !RingFile.isExchange(name)));
+                    new MinimalReport.Names<>(RingFile::shown, name -> !RingFile.isExchange(name)));
         }
 
         private static Optional<String> misfit(MinimalReport<String> report) {

@@ -34,9 +34,7 @@ final class MinimalPreview {
         MinimalReport<RingMember> report = new MinimalReport<>(
                 minimal,
                 new MinimalReport.Names<>(
-                        MinimalReport.Names.ofExchange(call.at("vhost"), call.at("exchange")),
-                        MinimalPreview::name,
-                        member -> member.destination().isQueue()));
+                        MinimalPreview::name, member -> member.destination().isQueue()));
         report.misfit(buckets -> RingMemory.reserveBuckets(call, buckets)).ifPresent(MinimalPreview::refuse);
         // The ring grows by at most its own size before it shrinks again.
         RingMemory.reserveBuckets(call, 2L * unscaled.before().bucketCount());

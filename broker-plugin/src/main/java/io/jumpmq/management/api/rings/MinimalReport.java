@@ -1,17 +1,13 @@
 package io.jumpmq.management.api.rings;
 
-import static java.util.stream.Collectors.joining;
-
 import io.jumpmq.management.api.rings.document.DestinationName;
 import io.jumpmq.management.api.rings.document.Scaling;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.Ring;
 import io.jumpmq.ring.ScaledWeights;
 import io.jumpmq.text.Amounts;
-import io.jumpmq.text.Shell;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -24,16 +20,8 @@ import java.util.stream.Stream;
  * @param <D> how the ring identifies a destination
  */
 public final class MinimalReport<D> {
-    /**
-     * How messages and commands name a ring and its destinations.
-     *
-     * @param ring the arguments that select the ring in a command, quoted for a shell
-     */
-    public record Names<D>(String ring, Function<D, String> of, Predicate<D> isQueue) {
-        public static String ofExchange(String vhost, String exchange) {
-            return Shell.quote(exchange) + (vhost.equals("/") ? "" : " -p " + Shell.quote(vhost));
-        }
-    }
+    /** How messages name a ring's destinations. */
+    public record Names<D>(Function<D, String> of, Predicate<D> isQueue) {}
 
     private final MinimalChange<D> change;
     private final ScaledWeights<D> scaled;
@@ -50,9 +38,9 @@ public final class MinimalReport<D> {
     }
 
     /**
-     * Why the ring cannot take the scaled weights, with the alternatives and their costs; empty if it can.
+     * Why the ring cannot take the scaled weights, with the cost of omitting the option; empty if it can.
      *
-     * @param reserveBuckets called with the size of each ring that is built to compute a cost
+     * @param reserveBuckets called with the size of the ring that is built to compute that cost
      */
     public Optional<String> misfit(LongConsumer reserveBuckets) {
         return switch (scaled.fit()) {
@@ -62,10 +50,7 @@ public final class MinimalReport<D> {
                         + change.before().bucketCount()
                         + ", so rounding would change a destination's share by "
                         + Amounts.percent(scaled.roundingError()) + " of that share, and the limit is "
-                        + Amounts.percent(ScaledWeights.MAX_ROUNDING_ERROR) + withoutOption(reserveBuckets)
-                        + change.enlargement()
-                                .map(larger -> advice(larger, reserveBuckets))
-                                .orElse(""));
+                        + Amounts.percent(ScaledWeights.MAX_ROUNDING_ERROR) + withoutOption(reserveBuckets));
             case WEIGHT_TOO_LARGE ->
                 Optional.of("--minimal would exceed the largest weight, " + Ring.MAX_WEIGHT + ", for "
                         + list(change.tooHeavy())
@@ -76,35 +61,10 @@ public final class MinimalReport<D> {
         };
     }
 
+    /** Larger weights are no remedy, because multiplying all weights moves more keys than the option would save. */
     private String withoutOption(LongConsumer reserveBuckets) {
-        return ". Without --minimal, the change moves " + cost(change.named(), reserveBuckets) + " of all keys";
-    }
-
-    private String advice(MinimalChange.Enlargement<D> enlargement, LongConsumer reserveBuckets) {
-        int factor = enlargement.factor();
-        Map<D, Integer> larger = enlargement.weights();
-        String advice = (change.onlyRemoves()
-                        ? ". To use --minimal, first multiply all weights by " + factor
-                        : ". To use --minimal for later changes, multiply the wanted weights by " + factor + " now")
-                + ". That moves " + cost(larger, reserveBuckets) + " of all keys once, and clients must then bind"
-                + " with the new weights, unless you pin them";
-        if (!larger.keySet().stream().allMatch(names.isQueue())) {
-            return advice; // A command cannot name an exchange as a destination.
-        }
-        return advice + ": "
-                + setCommand(
-                        larger.entrySet().stream().map(one -> names.of().apply(one.getKey()) + "=" + one.getValue()));
-    }
-
-    private String cost(Map<D, Integer> weights, LongConsumer reserveBuckets) {
-        return Amounts.percent(change.cost(weights, reserveBuckets));
-    }
-
-    private String setCommand(Stream<String> arguments) {
-        List<String> all = arguments.toList();
-        boolean looksLikeOption = all.stream().anyMatch(argument -> argument.startsWith("-"));
-        return "jumpmq ring set " + names.ring() + (looksLikeOption ? " -- " : " ")
-                + all.stream().map(Shell::quote).collect(joining(" "));
+        return ". Omit --minimal; the change then moves " + Amounts.percent(change.unscaledCost(reserveBuckets))
+                + " of all keys";
     }
 
     /**
