@@ -14,13 +14,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher and the jar, as a user starts them. */
 @Tag("slow")
@@ -32,6 +36,8 @@ class LauncherIT {
     @TempDir
     Path folder = Path.of("");
 
+    private final Map<String, String> environment = new HashMap<>();
+
     private record Result(int code, String out, String err) {}
 
     private Result run(Path launcher, String input, String... arguments) throws Exception {
@@ -40,8 +46,9 @@ class LauncherIT {
         Path out = folder.resolve("out");
         Path err = folder.resolve("err");
         Path in = Files.writeString(folder.resolve("in"), input);
-        Process process = new ProcessBuilder(command)
-                .directory(folder.toFile())
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(environment);
+        Process process = builder.directory(folder.toFile())
                 .redirectInput(in.toFile())
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())
@@ -61,6 +68,19 @@ class LauncherIT {
         Result wrong = run(LAUNCHER, "", "ring", "locate", "--buckets", "0", "a");
         assertThat(wrong.code()).isEqualTo(2);
         assertThat(wrong.err()).isEqualTo("jumpmq: --buckets must be from 1 to 2147483647, not 0\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"demo --messages 1000", "perf -C 10 -D 10"})
+    void aCommandFindsTheBrokerByTheEnvironment(String command) throws Exception {
+        try (JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).start()) {
+            // The wrong password ends the command at once, with an error that names the address.
+            environment.put("JUMPMQ_AMQP_URI", "amqp://guest:wrong@127.0.0.1:" + broker.port());
+
+            Result result = run(LAUNCHER, "", command.split(" "));
+
+            assertThat(result.err()).contains("127.0.0.1:" + broker.port()).doesNotContain("wrong@");
+        }
     }
 
     @Test

@@ -10,11 +10,16 @@ import java.net.SocketTimeoutException;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** The AMQP URI of a broker: opens connections, and explains their failures without showing the password. */
 public final class AmqpEndpoint {
     public static final String DEFAULT_URI = "amqp://guest:guest@localhost:5672";
+
+    /** The default of the option {@code --uri}, for its help. */
+    public static final String DEFAULTS = "Default: JUMPMQ_AMQP_URI, else " + DEFAULT_URI;
 
     private final ConnectionFactory factory = new ConnectionFactory();
     private final String address;
@@ -30,6 +35,12 @@ public final class AmqpEndpoint {
         }
         int timeout = factory.getConnectionTimeout();
         factory.setHandshakeTimeout(timeout > 0 ? timeout : HandshakeTimeout.DEFAULT_MILLIS);
+    }
+
+    /** The URI that the user has given, by the option {@code --uri} or else by the environment. */
+    public static Optional<String> givenUri(@Nullable String option) {
+        return Optional.ofNullable(option)
+                .or(() -> Optional.ofNullable(System.getenv("JUMPMQ_AMQP_URI")).filter(uri -> !uri.isEmpty()));
     }
 
     /** Opens a connection with this client-provided name. */

@@ -1,6 +1,7 @@
 package io.jumpmq.cli.perf;
 
 import io.jumpmq.amqp.Method;
+import io.jumpmq.cli.common.AmqpEndpoint;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.value.FieldTable;
@@ -55,8 +56,9 @@ public final class PerfCommand implements Callable<Integer> {
             names = {"-h", "--uri"},
             paramLabel = "URI",
             description =
-                    "The broker's AMQP URI. Append '?connection_timeout=MS' to change the handshake timeout from 20 s. Default: ${DEFAULT-VALUE}")
-    private String uri = "amqp://guest:guest@localhost:5672";
+                    "The broker's AMQP URI. Append '?connection_timeout=MS' to change the handshake timeout from 20 s. "
+                            + AmqpEndpoint.DEFAULTS)
+    private @Nullable String uri;
 
     @Option(
             names = "--amqp10",
@@ -216,7 +218,7 @@ public final class PerfCommand implements Callable<Integer> {
         Target target;
         try {
             check();
-            target = Target.parse(uri);
+            target = Target.parse(AmqpEndpoint.givenUri(uri).orElse(AmqpEndpoint.DEFAULT_URI));
         } catch (IllegalArgumentException e) {
             return say(ExitCodes.USAGE, String.valueOf(e.getMessage()));
         }

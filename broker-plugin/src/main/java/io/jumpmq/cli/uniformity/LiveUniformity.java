@@ -31,8 +31,8 @@ final class LiveUniformity {
     @Option(
             names = "--uri",
             paramLabel = "URI",
-            description = "The AMQP URI of a JumpMQ or RabbitMQ broker. Default: JUMPMQ_AMQP_URI, else "
-                    + AmqpEndpoint.DEFAULT_URI + ". With --keys, give the URL of the HTTP API instead.")
+            description = "The AMQP URI of a JumpMQ or RabbitMQ broker. " + AmqpEndpoint.DEFAULTS
+                    + ". With --keys, give the URL of the HTTP API instead.")
     private @Nullable String uri;
 
     @Option(
@@ -142,8 +142,7 @@ final class LiveUniformity {
     }
 
     private String uri() {
-        String given = System.getenv("JUMPMQ_AMQP_URI");
-        return uri != null ? uri : given != null ? given : AmqpEndpoint.DEFAULT_URI;
+        return AmqpEndpoint.givenUri(uri).orElse(AmqpEndpoint.DEFAULT_URI);
     }
 
     private Map<String, Integer> weights() {
