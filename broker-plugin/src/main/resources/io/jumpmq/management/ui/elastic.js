@@ -98,7 +98,7 @@ export class ElasticMembers {
             h("div", { class: "members" }, this.#shares, card("Where does a key go?", tester.element)),
             card("Hand-overs that wait", help("hand-over", "owner", "holder", "settle"), this.#handOvers),
         );
-        const weights = folded("Set a member’s weight", memberWeightForm(view, this.#path));
+        const weights = view.may("read", "write") && folded("Set a member’s weight", memberWeightForm(view, this.#path, () => this.#queue.weights));
         const terms = help("member", "bucket", "weight", "balance", "delivery window", "standby", "absent", "hand-over");
         this.element.append(card("Members", terms, this.#members, weights, assignment), h("div", { class: "columns" }, this.#linesCard, this.#hotKeysCard));
         this.element.hidden = true;

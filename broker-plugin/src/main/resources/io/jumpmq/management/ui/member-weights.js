@@ -15,9 +15,12 @@ function effect({ moved, messages_moved, moved_message_share, moved_hot_keys = [
     ].map(text => text && h("p", null, text));
 }
 
-export function memberWeightForm(view, path) {
-    const member = textInput({ required: true });
-    const weight = textInput({ type: "number", min: 0.01, max: 10_000, step: 0.01 });
+/** `weights()` returns those that operators have set, by member. The form shows a member's weight until the user types another. */
+export function memberWeightForm(view, path, weights) {
+    let isTyped = false;
+    const present = () => (Object.hasOwn(weights(), member.value) ? weights()[member.value] : null);
+    const member = textInput({ required: true, oninput: () => isTyped || (weight.value = present() ?? "") });
+    const weight = textInput({ type: "number", min: 0.01, max: 10_000, step: 0.01, oninput: () => (isTyped = true) });
     return form({
         button: "Preview…",
         fields: [
@@ -26,9 +29,13 @@ export function memberWeightForm(view, path) {
         ],
         submit: async () => {
             const body = { weights: { [member.value]: weight.value === "" ? null : Number(weight.value) } };
+            if (body.weights[member.value] === present()) {
+                throw new Error("This is the present setting, so nothing was changed.");
+            }
             const preview = await view.send("POST", [...path, "preview"], { body });
             if (await confirm({ title: "Change this weight?", told: effect(preview), button: "Apply" })) {
                 await view.send("PUT", [...path, "weights"], { body });
+                isTyped = false;
                 notice(`Weight of ${member.value} changed.`);
                 await view.refresh();
             }

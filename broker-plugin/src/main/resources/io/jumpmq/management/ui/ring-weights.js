@@ -1,9 +1,10 @@
 // The weights of a ring: changed by dragging or typing.
 
+import { may } from "./access.js";
 import { h, newId, patch } from "./dom.js";
 import { comparison, swatch } from "./charts.js";
 import { count, counted, percent } from "./format.js";
-import { choice, field, textInput } from "./forms.js";
+import { choice, field, form, textInput } from "./forms.js";
 import { isDown, stateBadge } from "./outage.js";
 import { badge } from "./parts.js";
 import { troubleBadge } from "./ring-problems.js";
@@ -57,7 +58,6 @@ export class WeightEditor {
             }),
         );
         this.filterField.classList.add("weights-filter");
-        this.addition = this.#additionForm();
         this.element = h(
             "div",
             null,
@@ -80,8 +80,12 @@ export class WeightEditor {
                 this.tbody,
             ),
             this.more,
-            this.addition,
+            this.#mayWeigh(null) && this.#additionForm(),
         );
+    }
+
+    #mayWeigh(destination) {
+        return this.#view.may("read") && may(this.#path[1], destination, "write");
     }
 
     /** What the broker says now. */
@@ -128,24 +132,15 @@ export class WeightEditor {
                 patch(known, items.map(queue => h("option", { value: queue.name })));
             },
         });
-        return h(
-            "form",
-            {
-                class: "inline",
-                onsubmit: event => {
-                    event.preventDefault();
-                    const destination = { destination: name.value, destination_type: type.value };
-                    if (!this.#ring.destinations.some(d => keyOf(d) === keyOf(destination))) {
-                        this.#set(destination, 1);
-                    }
-                    name.value = "";
-                },
-            },
-            known,
-            field("New destination", name),
-            field("Type", type),
-            h("button", null, "Add"),
-        );
+        const submit = () => {
+            const destination = { destination: name.value, destination_type: type.value };
+            if (this.#ring.destinations.some(d => keyOf(d) === keyOf(destination))) {
+                throw new Error(`${name.value} is on the ring already. Change its weight in the table.`);
+            }
+            this.#set(destination, 1);
+            name.value = "";
+        };
+        return Object.assign(form({ button: "Add", kind: null, fields: [known, field("New destination", name), field("Type", type)], submit }), { className: "inline" });
     }
 
     /** A weight was typed or dragged; null: what was typed is none. */
@@ -236,6 +231,7 @@ export class WeightEditor {
                 { class: "weight", role: "cell" },
                 h("input", {
                     type: "range",
+                    disabled: !this.#mayWeigh(d.destination),
                     min: 0,
                     max: Math.min(HEAVIEST, Math.max(10, heaviest * 2)),
                     "aria-label": `Weight of ${d.destination}, by dragging`,
@@ -244,6 +240,7 @@ export class WeightEditor {
                 }),
                 h("input", {
                     type: "number",
+                    disabled: !this.#mayWeigh(d.destination),
                     min: 0,
                     max: HEAVIEST,
                     "aria-label": `Weight of ${d.destination}`,

@@ -20,6 +20,7 @@ const detail = text => text && h("div", null, h("small", null, text));
 /** The part of a queue's page that lists its stuck keys. */
 export class StuckKeys {
     #view;
+    #mayAct;
     #queue = {};
     #page = 1;
     #loads = 0;
@@ -38,6 +39,7 @@ export class StuckKeys {
 
     constructor(view, vhost, name) {
         this.#view = view;
+        this.#mayAct = view.may("read", "write");
         this.actions = new KeyActions(view, vhost, name, () => {
             this.#selected.clear();
             patch(this.#peeked);
@@ -121,7 +123,7 @@ export class StuckKeys {
         for (const box of this.#list.querySelectorAll("input")) {
             box.checked = this.#selected.has(box.closest("tr").dataset.key);
         }
-        patch(this.#bulk, keys.length > 0 && (this.#selected.size > 0 ? this.#buttonsForSelected() : this.#buttonsForAll()));
+        patch(this.#bulk, this.#mayAct && keys.length > 0 && (this.#selected.size > 0 ? this.#buttonsForSelected() : this.#buttonsForAll()));
     }
 
     #select(rows, isSelected) {
@@ -134,7 +136,7 @@ export class StuckKeys {
             h("input", { type: "checkbox", "aria-label": `Select ${row.key ?? row.hex}`, onchange: event => this.#select([row], event.target.checked) });
         const waiting = row => [...new Set([row.messages_waiting, row.messages_waiting_at_most])].map(n => count(n)).join(" to ");
         return [
-            { title: "Key", cell: row => h("label", { class: "selectable" }, box(row), h("span", null, shownKey(row))) },
+            { title: "Key", cell: row => h("label", { class: "selectable" }, this.#mayAct && box(row), h("span", null, shownKey(row))) },
             { title: "State", cell: row => [badge(row.state, "change"), detail(noteLabel(row))] },
             { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
             { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
@@ -156,9 +158,9 @@ export class StuckKeys {
             "div",
             { class: "actions" },
             button("Peek", peek),
-            !row.may_be_healthy && dangerButton("Skip…", () => this.actions.skip(row)),
-            this.#queue.elastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
-            row.state === "retrying" && action("Retry", "retry"),
+            this.#mayAct && !row.may_be_healthy && dangerButton("Skip…", () => this.actions.skip(row)),
+            this.#mayAct && this.#queue.elastic && (row.state === "paused" ? action("Resume", "resume") : action("Pause", "pause")),
+            this.#mayAct && row.state === "retrying" && action("Retry", "retry"),
         );
     }
 
