@@ -24,6 +24,9 @@ public interface ConnectionListener {
     /** The client, an operator or the broker is closing the connection normally. */
     void closing(String why);
 
+    /** A consumer of the client has become the single active consumer of a queue. */
+    default void tookOver(QueueRecord queue, String consumerTag, String cause) {}
+
     /** The client has deleted or purged a durable queue, or deleted a durable exchange. */
     void removed(String what);
 

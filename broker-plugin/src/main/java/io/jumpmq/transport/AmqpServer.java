@@ -61,6 +61,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
 
     private final Supplier<FieldTable> properties;
     private final Connections open;
+    private final TakeoverLog takeovers = new TakeoverLog(LOG::info);
     private final AtomicLong ids = new AtomicLong();
     private final Set<ConnectionHandler> connections = ConcurrentHashMap.newKeySet();
     private final Set<Channel> awaitingHeader = ConcurrentHashMap.newKeySet();
@@ -211,7 +212,8 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
                 settings,
                 properties.get(),
                 connections,
-                open);
+                open,
+                takeovers);
         byNumber.put(number, connection);
         connection.ended().thenRun(() -> byNumber.remove(number));
         channel.pipeline().addLast(connection);

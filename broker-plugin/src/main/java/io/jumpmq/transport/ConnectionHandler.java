@@ -1,6 +1,7 @@
 package io.jumpmq.transport;
 
 import io.jumpmq.broker.Broker;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Coalescing;
 import io.jumpmq.broker.loop.Loop;
@@ -69,6 +70,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     private final FieldTable properties;
     private final Set<ConnectionHandler> all;
     private final Connections open;
+    private final TakeoverLog takeovers;
     private final SocketCounters counters;
     private final Runnable flush = this::flush;
     private final Runnable tick = this::tick;
@@ -122,7 +124,8 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
             ConnectionSettings settings,
             FieldTable properties,
             Set<ConnectionHandler> all,
-            Connections open) {
+            Connections open,
+            TakeoverLog takeovers) {
         this.id = id;
         this.protocols = protocols;
         this.loop = loop;
@@ -134,6 +137,7 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
         this.properties = properties;
         this.all = all;
         this.open = open;
+        this.takeovers = takeovers;
         this.sending = new SendWatch(settings.sendTimeoutMillis());
     }
 
@@ -558,6 +562,13 @@ final class ConnectionHandler extends ChannelInboundHandlerAdapter
     @Override
     public void closing(String why) {
         farewell = why;
+    }
+
+    @Override
+    public void tookOver(QueueRecord queue, String consumerTag, String cause) {
+        takeovers.log(
+                id + " " + who + " has taken over " + queue + " as consumer '" + consumerTag + "', because " + cause,
+                loop.nowMillis());
     }
 
     @Override

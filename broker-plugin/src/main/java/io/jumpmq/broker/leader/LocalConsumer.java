@@ -4,6 +4,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
@@ -23,6 +24,7 @@ final class LocalConsumer implements ConsumerEndpoint {
     private final Receiver<LocalConsumer> creditWanted;
     private final Receiver<Integer> returns;
     private final Receiver<Boolean> requirements;
+    private final Receiver<Activity> activities;
     private final Receiver<Subscriber.Cancellation> cancellations;
 
     LocalConsumer(Loop ownerLoop, Loop loop, Subscription terms, Subscriber subscriber) {
@@ -40,6 +42,7 @@ final class LocalConsumer implements ConsumerEndpoint {
         this.creditWanted = unused -> subscriber.wantsCredit();
         this.returns = subscriber::creditReturned;
         this.requirements = subscriber::creditRequired;
+        this.activities = subscriber::activityChanged;
         this.cancellations = subscriber::cancelled;
     }
 
@@ -75,6 +78,11 @@ final class LocalConsumer implements ConsumerEndpoint {
     @Override
     public void deliver(QueueConsumer to, Delivery delivery) {
         ownerLoop.send(loop, deliveries, delivery);
+    }
+
+    @Override
+    public void activityChanged(QueueConsumer whose, Activity activity) {
+        ownerLoop.send(loop, activities, activity);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.jumpmq.cluster.failover;
 
 import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -32,6 +33,10 @@ final class FailoverConsumer {
     private boolean isAccepted;
     private boolean isLeaving;
     private long servedEpoch = -1;
+
+    /** What the session knows of its role. Each leader tells that anew. */
+    private @Nullable Activity activity;
+
     private int prefetch;
 
     /**
@@ -343,6 +348,18 @@ final class FailoverConsumer {
             inOrder(() -> {
                 usesCredit = required;
                 subscriber.creditRequired(required);
+            });
+        }
+
+        @Override
+        public void activityChanged(Activity told) {
+            inOrder(() -> {
+                Activity known = activity;
+                if (known == null || (known != told && !(known.isTakeover() && told.isTakeover()))) {
+                    // A consumer that stood by has had a predecessor, of which only an earlier leader knew.
+                    activity = told == Activity.FIRST && known == Activity.STANDBY ? Activity.NEW_LEADER : told;
+                    subscriber.activityChanged(activity);
+                }
             });
         }
 

@@ -1,11 +1,14 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.LeaderPort;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer of a local queue whose client is connected to another node. */
@@ -120,6 +123,15 @@ final class HostedConsumer implements Subscriber {
         if (!hasLeft) {
             outbox.begin(Report.CREDIT_REQUIRED, number).writeBoolean(required);
             outbox.end();
+        }
+    }
+
+    @Override
+    public void activityChanged(Activity activity) {
+        if (!hasLeft) {
+            ByteBuf content = Unpooled.buffer().writeLong(number);
+            Numbers.ACTIVITIES.write(content, activity);
+            outbox.extend(Numbers.ACTIVITY, content);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.jumpmq.cluster.queue;
 
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.ChannelProgress.Turn;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.DeleteResult.Status;
@@ -52,6 +53,9 @@ record Numbers<E extends Enum<E>>(List<E> values) {
      * bytes) of its {@code ChannelProgress}.
      */
     static final int PROGRESS = 6;
+
+    /** The id of a lane extension from the leader's node. It contains a consumer's number (8 bytes) and one of the {@link #ACTIVITIES}. */
+    static final int ACTIVITY = 7;
 
     /** The protocol version. A node of release 1.1.0 sends no requests for deliveries until it has received this version. */
     static final int PROTOCOL = 8;
@@ -158,6 +162,16 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             List.of(Cancellation.QUEUE_DELETED, Cancellation.QUEUE_UNREACHABLE, Cancellation.QUEUE_MOVED));
 
     static final Numbers<Turn> TURNS = new Numbers<>(List.of(Turn.REACHED, Turn.NEXT_WAITS, Turn.ALL_WAIT));
+
+    static final Numbers<Activity> ACTIVITIES = new Numbers<>(List.of(
+            Activity.STANDBY,
+            Activity.SHARED,
+            Activity.FIRST,
+            Activity.AFTER_CANCEL,
+            Activity.AFTER_CLOSE,
+            Activity.PRIORITY,
+            Activity.BALANCE,
+            Activity.NEW_LEADER));
 
     static final Numbers<Status> DELETE_STATUSES = new Numbers<>(
             List.of(Status.DELETED, Status.IN_USE, Status.NOT_EMPTY, Status.MOVING, Status.NO_QUORUM, Status.IN_DOUBT));

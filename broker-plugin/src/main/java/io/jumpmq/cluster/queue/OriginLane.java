@@ -480,11 +480,19 @@ final class OriginLane implements LaneHandler {
             case Numbers.RECEIVED -> publishes.received(content.readLong(), content.readLong());
             case Numbers.HELLO -> peer.laneOpened(loop);
             case Numbers.RESUMPTION_REQUEST -> peer.resumptionRequested(loop, content.readLong());
+            case Numbers.ACTIVITY -> activityChanged(consumers.get(content.readLong()), content);
             default -> {
                 return false;
             }
         }
         return true;
+    }
+
+    /** @param consumer null if it has left */
+    private static void activityChanged(@Nullable Consumer consumer, ByteBuf in) {
+        if (consumer != null) {
+            consumer.subscriber.activityChanged(Numbers.ACTIVITIES.read(in));
+        }
     }
 
     private void toConsumer(Report report, long number, ByteBuf in) {

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.function.IntFunction;
 import org.apache.qpid.proton.Proton;
 import org.apache.qpid.proton.amqp.Binary;
+import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.transport.Begin;
 import org.apache.qpid.proton.amqp.transport.Disposition;
@@ -23,6 +24,7 @@ import org.apache.qpid.proton.engine.Collector;
 import org.apache.qpid.proton.engine.Connection;
 import org.apache.qpid.proton.engine.Event;
 import org.apache.qpid.proton.engine.Link;
+import org.apache.qpid.proton.engine.Sender;
 import org.apache.qpid.proton.engine.impl.TransportImpl;
 import org.apache.qpid.proton.framing.TransportFrame;
 import org.jspecify.annotations.Nullable;
@@ -189,6 +191,14 @@ final class Engine extends TransportImpl {
         SessionFlow session = clientSessions[clientChannel];
         if (session != null) {
             write(session.channel(), session.answer(asked, link), null, null);
+        }
+    }
+
+    /** Writes a {@link SessionFlow#linkState}. Must be called after the output has been flushed. */
+    void tellLinkState(int clientChannel, Sender link, int creditEnd, Map<Symbol, Object> properties) {
+        SessionFlow session = clientSessions[clientChannel];
+        if (session != null) {
+            write(session.channel(), session.linkState(link, creditEnd, properties), null, null);
         }
     }
 

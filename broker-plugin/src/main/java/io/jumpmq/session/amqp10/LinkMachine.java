@@ -21,6 +21,9 @@ interface LinkMachine {
     /** Handles a flow: the client has changed the link's credit or requested a drain. */
     default void onFlow() {}
 
+    /** Notes the {@link SessionFlow#creditEnd} of the client's flow, after {@link #onFlow}. */
+    default void granted(int creditEnd) {}
+
     /**
      * Handles a transfer or a disposition from the client.
      *

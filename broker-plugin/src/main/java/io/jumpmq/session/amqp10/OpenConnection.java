@@ -232,6 +232,7 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
             onEvents();
             if (body instanceof Flow flow && flowed instanceof Sender sender) {
                 forgiveOverdraft(flow, sender);
+                on(sender, link -> link.granted(SessionFlow.creditEnd(flow)));
             }
             session.settled();
             if (body instanceof Flow flow && flow.getEcho()) {
@@ -354,6 +355,12 @@ final class OpenConnection extends Admitted implements ManagementNode.Client, Co
                 }
             });
         }
+    }
+
+    /** Writes all pending frames, and then a {@link SessionFlow#linkState}. */
+    void tellLinkState(SessionMachine session, Sender link, int creditEnd, Map<Symbol, Object> properties) {
+        flush();
+        engine.tellLinkState(session.number(), link, creditEnd, properties);
     }
 
     /** How many more transfers the client accepts on a session. */

@@ -2,6 +2,7 @@ package io.jumpmq.session.amqp10;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.UnsignedInteger;
 import org.apache.qpid.proton.amqp.transport.Attach;
 import org.apache.qpid.proton.amqp.transport.Begin;
@@ -164,14 +165,7 @@ final class SessionFlow {
     Flow answer(Flow asked, @Nullable Link link) {
         Flow flow = flow();
         if (link instanceof Sender && senders.containsKey(link.getName())) {
-            int credit = link.getCredit() + link.getQueued(); // Proton has already deducted its unsent deliveries.
-            int count = asked.getDeliveryCount() == null
-                    ? 0
-                    : asked.getDeliveryCount().intValue();
-            flow.setHandle(senders.get(link.getName()));
-            flow.setLinkCredit(UnsignedInteger.valueOf(Math.max(0, credit)));
-            flow.setDeliveryCount(
-                    UnsignedInteger.valueOf(count + asked.getLinkCredit().intValue() - credit));
+            describe(flow, link, creditEnd(asked));
             flow.setDrain(link.getDrain());
         } else if (link != null && receivers.containsKey(link.getName())) {
             flow.setHandle(receivers.get(link.getName()));
@@ -179,5 +173,34 @@ final class SessionFlow {
             flow.setDeliveryCount(asked.getDeliveryCount());
         }
         return flow;
+    }
+
+    /**
+     * Builds a flow that tells the client properties of a sending link's state. It has no drain flag, because some clients take
+     * that for the end of their drain.
+     *
+     * @param creditEnd the {@link #creditEnd} of the client's last flow on the link; 0 if there was none
+     */
+    Flow linkState(Sender link, int creditEnd, Map<Symbol, Object> properties) {
+        Flow flow = flow();
+        describe(flow, link, creditEnd);
+        flow.setProperties(properties);
+        return flow;
+    }
+
+    /** The delivery count up to which a receiver's flow grants credit. */
+    static int creditEnd(Flow granted) {
+        return orZero(granted.getDeliveryCount()) + orZero(granted.getLinkCredit());
+    }
+
+    private static int orZero(@Nullable UnsignedInteger number) {
+        return number == null ? 0 : number.intValue();
+    }
+
+    private void describe(Flow flow, Link sender, int creditEnd) {
+        int credit = sender.getCredit() + sender.getQueued(); // Proton has already deducted its unsent deliveries.
+        flow.setHandle(senders.get(sender.getName()));
+        flow.setLinkCredit(UnsignedInteger.valueOf(Math.max(0, credit)));
+        flow.setDeliveryCount(UnsignedInteger.valueOf(creditEnd - credit));
     }
 }

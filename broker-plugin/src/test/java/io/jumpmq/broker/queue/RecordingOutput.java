@@ -26,6 +26,7 @@ final class RecordingOutput implements QueueOutput {
     boolean hasMemory = true;
     int wakes;
     int handOvers;
+    long keysVersion;
     long lastOutstandingBytes;
     long idBytes;
     long maxIdBytes = Long.MAX_VALUE;
@@ -38,6 +39,11 @@ final class RecordingOutput implements QueueOutput {
     @Override
     public Capacities capacities() {
         return capacities;
+    }
+
+    @Override
+    public long keysVersion() {
+        return keysVersion;
     }
 
     @Override

@@ -41,6 +41,11 @@ public interface QueueOutput extends ForwardOutput {
     /** The queue has passed from one single active consumer to another, because its ring spreads them. */
     default void handedOver() {}
 
+    /** A value that changes when a ring moves keys to the queue; see {@code KeyGains.versionOf}. */
+    default long keysVersion() {
+        return 0;
+    }
+
     /**
      * Reserves memory for loading paged-out messages. If that is refused, {@code MessageQueue.tick} is called once
      * memory has been released.

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.consumer;
 
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryHolder;
 import io.jumpmq.broker.queue.port.Subscriber;
@@ -23,6 +24,9 @@ public interface ConsumerEndpoint {
 
     /** An AMQP 1.0 drain request has ended, and has cancelled {@code count} of the consumer's unused credit. */
     void creditReturned(QueueConsumer consumer, int count);
+
+    /** See {@link Subscriber#activityChanged}. */
+    default void activityChanged(QueueConsumer consumer, Activity activity) {}
 
     /** See {@link Subscriber#holder}. */
     default @Nullable DeliveryHolder holder() {

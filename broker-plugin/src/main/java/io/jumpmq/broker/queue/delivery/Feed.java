@@ -60,10 +60,23 @@ public interface Feed {
     boolean isLoading();
 
     /**
-     * Whether a load is in flight that reads a message for this consumer. In an elastic queue it is also true while the
+     * Whether a load is in flight that reads a message for this consumer. It is also true while the
      * consumer waits for more values of the {@code x-assignment} header to be reserved.
      */
     boolean isLoadingFor(QueueConsumer consumer);
+
+    /**
+     * Returns the delivery with the header {@code x-assignment} added, and in an elastic queue {@code x-bucket}, if its
+     * consumer has asked for them. The consumer is null for a get.
+     */
+    default Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
+        return delivery;
+    }
+
+    /** Removes what {@link #labelled} has added. */
+    default MessageHeader unlabelled(MessageHeader header) {
+        return header;
+    }
 
     // Only an elastic queue needs the remaining methods, because it tracks each bucket's holder, and saves the buckets'
     // owners for the next leader.
@@ -76,19 +89,6 @@ public interface Feed {
      * limit.
      */
     default void held(QueueEntry entry, @Nullable QueueConsumer consumer) {}
-
-    /**
-     * Returns the delivery with the headers {@code x-bucket} and {@code x-assignment} added, if its consumer has asked
-     * for them. The consumer is null for a get.
-     */
-    default Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
-        return delivery;
-    }
-
-    /** Removes what {@link #labelled} has added. */
-    default MessageHeader unlabelled(MessageHeader header) {
-        return header;
-    }
 
     /**
      * Notes that a delivery is acknowledged. The entry still refers to its consumer, and a call of {@link #settled}

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.delivery;
 
+import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.Pager;
@@ -11,6 +12,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.limit.Recipient;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.retry.Retries;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stored.DeathReason;
@@ -35,6 +37,9 @@ public final class HeadFeed implements Feed {
     private final QueueStorage storage;
     private final QueueOutput output;
     private QueueLimits limits;
+
+    /** Null until a single active consumer asks for assignment headers. */
+    private @Nullable QueueAssignment assignment;
 
     public HeadFeed(
             QueueSettings settings,
@@ -102,7 +107,7 @@ public final class HeadFeed implements Feed {
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
         QueueConsumer consumer =
-                ready.count() == ready.parkedCount() && !ready.isGated(entry.position()) ? consumers.next(entry) : null;
+                ready.count() == ready.parkedCount() && !ready.isGated(entry.position()) ? receiverOf(entry) : null;
         if (consumer != null) {
             ready.passed(entry);
         }
@@ -111,14 +116,50 @@ public final class HeadFeed implements Feed {
 
     @Override
     public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
-        return consumers.next(entry);
+        return receiverOf(entry);
+    }
+
+    /** As {@link Consumers#next}, but a consumer that asks for assignment headers waits until its number is safe. */
+    private @Nullable QueueConsumer receiverOf(QueueEntry entry) {
+        QueueConsumer consumer = consumers.next(entry);
+        return consumer == null || !wantsAssignment(consumer) || assignment().isReadyFor(consumer) ? consumer : null;
+    }
+
+    private boolean wantsAssignment(QueueConsumer consumer) {
+        return consumer.options().assignmentHeaders() && consumers.hasSingleActive();
+    }
+
+    private QueueAssignment assignment() {
+        if (assignment == null) {
+            assignment = new QueueAssignment(storage, output);
+        }
+        return assignment;
+    }
+
+    private void reviewAssignment(long nowMillis) {
+        QueueConsumer active = consumers.active();
+        if (active != null && wantsAssignment(active)) {
+            assignment().reserveFor(active, nowMillis);
+        } else if (assignment != null) {
+            assignment.expire();
+        }
+    }
+
+    @Override
+    public Delivery labelled(Delivery delivery, @Nullable QueueConsumer consumer) {
+        return assignment == null ? delivery : assignment.addTo(delivery, consumer);
+    }
+
+    @Override
+    public MessageHeader unlabelled(MessageHeader header) {
+        return assignment == null ? header : header.without(AssignmentNumbers.HEADER);
     }
 
     @Override
     public void deliver(Deliveries deliveries, long nowMillis) {
         boolean hasDelivered = false;
         for (QueueEntry next = next(nowMillis); next != null; next = next(nowMillis)) {
-            QueueConsumer consumer = consumers.control().mayDeliver(nowMillis) ? consumers.next(next) : null;
+            QueueConsumer consumer = consumers.control().mayDeliver(nowMillis) ? receiverOf(next) : null;
             if (consumer == null) {
                 break;
             } else if (deliveries.admit(consumer, next, nowMillis)) {
@@ -126,6 +167,7 @@ public final class HeadFeed implements Feed {
                 hasDelivered = true;
             }
         }
+        reviewAssignment(nowMillis);
         readAhead(hasDelivered);
         consumers.endWaits(this);
     }
@@ -161,7 +203,7 @@ public final class HeadFeed implements Feed {
 
     @Override
     public boolean isLoadingFor(QueueConsumer consumer) {
-        return isLoading();
+        return isLoading() || (assignment != null && assignment.delays(consumer));
     }
 
     /** The next message that has not expired; null if none is ready, or it is paged out or held back by the gate. */

@@ -31,6 +31,12 @@ public interface Subscriber {
     /** Reports whether the deliveries after this call need credit. */
     void creditRequired(boolean required);
 
+    /**
+     * Tells a consumer of a queue with a single active consumer its role, at first and at each change. From a leader on another
+     * node, it may arrive before {@link #subscribed}.
+     */
+    default void activityChanged(Activity activity) {}
+
     /** The consumer gets no more deliveries. Earlier ones may still be settled, without effect. */
     void cancelled(Cancellation why);
 

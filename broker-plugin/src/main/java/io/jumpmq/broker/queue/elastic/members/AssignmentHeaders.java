@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.elastic.members;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.delivery.AssignmentNumbers;
 import io.jumpmq.broker.queue.port.Delivery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  * consumer.
  */
 public final class AssignmentHeaders {
+    /** This many assignment numbers are reserved at once. */
+    static final long BLOCK = 1 << 20;
+
     private static final String BUCKET = "x-bucket";
-    private static final String ASSIGNMENT = "x-assignment";
 
     private final AssignmentNumbers numbers;
 
@@ -53,12 +56,12 @@ public final class AssignmentHeaders {
             current[bucket] = numbers.next();
         }
         Message message = delivery.message();
-        MessageHeader header = message.header().with(BUCKET, bucket).with(ASSIGNMENT, current[bucket]);
+        MessageHeader header = message.header().with(BUCKET, bucket).with(AssignmentNumbers.HEADER, current[bucket]);
         return delivery.with(new Message(message.exchange(), message.routingKey(), header, message.body()));
     }
 
     public static MessageHeader removeFrom(MessageHeader header) {
-        return header.without(BUCKET).without(ASSIGNMENT);
+        return header.without(BUCKET).without(AssignmentNumbers.HEADER);
     }
 
     /** Drops the references to consumers, which would keep their connections in memory. */

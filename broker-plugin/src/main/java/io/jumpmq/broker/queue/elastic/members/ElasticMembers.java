@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.consumer.RoundRobin;
+import io.jumpmq.broker.queue.delivery.AssignmentNumbers;
 import io.jumpmq.broker.queue.delivery.Dispatcher;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.elastic.turns.Owner;
@@ -63,7 +64,7 @@ public final class ElasticMembers implements Dispatcher {
         this.roster = new Roster(settings, storage.log()::saveTable, output::report);
         this.windows = new ConsumerWindows(buckets, settings);
         this.buckets = buckets;
-        this.numbers = new AssignmentNumbers(storage, () -> {
+        this.numbers = new AssignmentNumbers(storage, AssignmentHeaders.BLOCK, () -> {
             working.forEach(member -> resume(member.active()));
             output.wake();
         });

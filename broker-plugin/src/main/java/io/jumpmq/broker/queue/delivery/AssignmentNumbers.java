@@ -1,4 +1,4 @@
-package io.jumpmq.broker.queue.elastic.members;
+package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.queue.backlog.QueueStorage;
 import io.jumpmq.broker.queue.log.StateSlot;
@@ -8,38 +8,42 @@ import java.nio.ByteBuffer;
  * Generates the values of the {@code x-assignment} header, which rise across all leaders of a queue. A leader writes a
  * limit to the log, and uses numbers below that limit only once the write is safe. The next leader starts at the limit.
  */
-final class AssignmentNumbers {
-    /** This many numbers are reserved at once. The next block is reserved when half of them are left. */
-    private static final long BLOCK = 1 << 20;
+public final class AssignmentNumbers {
+    public static final String HEADER = "x-assignment";
 
     /**
-     * The first number is at least the current time in milliseconds multiplied by this factor, so that numbers also
+     * The first number after a gap is at least the current time in milliseconds multiplied by this factor, so that numbers also
      * rise after a queue is redeclared or restored. The factor is small enough for the numbers to stay exact in
      * JavaScript.
      */
     private static final long NUMBERS_PER_MILLI = 1_000;
 
     private final QueueStorage storage;
+    private final long block;
     private final Runnable wake;
     private long next;
     private long recordedLimit;
     private long safeLimit;
 
-    /** @param wake called when numbers have become available, or {@link #reserve} has something to do */
-    AssignmentNumbers(QueueStorage storage, Runnable wake) {
+    /**
+     * @param block this many numbers are reserved at once. The next block is due when half of them are left
+     * @param wake called when numbers have become available, or {@link #reserve} has something to do
+     */
+    public AssignmentNumbers(QueueStorage storage, long block, Runnable wake) {
         this.storage = storage;
+        this.block = block;
         this.wake = wake;
     }
 
     /** Reserves more numbers if few are left. */
-    void reserve(long nowMillis) {
-        if (recordedLimit - next > BLOCK / 2) {
+    public void reserve(long nowMillis) {
+        if (recordedLimit - next > block / 2) {
             return;
-        } else if (recordedLimit == 0) {
+        } else if (next == recordedLimit) {
             byte[] saved = storage.states().get(StateSlot.ASSIGNMENTS);
             next = Math.max(saved.length == 0 ? 0 : ByteBuffer.wrap(saved).getLong(), nowMillis * NUMBERS_PER_MILLI);
         }
-        long limit = next + BLOCK;
+        long limit = next + block;
         recordedLimit = limit;
         storage.states()
                 .save(
@@ -51,13 +55,18 @@ final class AssignmentNumbers {
         });
     }
 
-    boolean hasNext() {
+    public boolean hasNext() {
         return next < safeLimit;
     }
 
-    long next() {
+    /** Gives up the reserved numbers, so that the next one is not older than this call. */
+    void discard() {
+        next = recordedLimit;
+    }
+
+    public long next() {
         long number = next++;
-        if (recordedLimit - next == BLOCK / 2) {
+        if (recordedLimit - next == block / 2) {
             wake.run();
         }
         return number;
