@@ -55,7 +55,7 @@ final class ChannelMachine {
         this.content = new ContentAssembly(
                 connection.sizeLimit(),
                 connection.memory(),
-                connection.context().broker().catalog().cluster());
+                () -> connection.context().broker().catalog().cluster());
         this.replies = new DirectReplies(connection.context().broker().replies());
         this.topology = new ChannelTopology(this, connection);
         ContentWriter writer = new ContentWriter(number, connection);

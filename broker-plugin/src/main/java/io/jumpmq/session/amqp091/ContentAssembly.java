@@ -12,6 +12,7 @@ import io.jumpmq.value.MessageProperties;
 import io.jumpmq.value.ReplyCode;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
+import java.util.function.Supplier;
 
 /**
  * Assembles a message from the header frame and body frames that follow basic.publish. Consecutive messages with equal
@@ -36,7 +37,7 @@ final class ContentAssembly {
 
     private final MessageSizeLimit sizeLimit;
     private final HeldMemory memory;
-    private final boolean allowsBinaryIds;
+    private final Supplier<ClusterRecord> cluster;
     private Expects expects = Expects.METHOD;
     private MessageHeader header = BasicFormat.INSTANCE.header(MessageProperties.NONE);
     private byte[] body = NO_BODY;
@@ -44,10 +45,10 @@ final class ContentAssembly {
     private int received;
     private int heldBytes;
 
-    ContentAssembly(MessageSizeLimit sizeLimit, HeldMemory memory, ClusterRecord cluster) {
+    ContentAssembly(MessageSizeLimit sizeLimit, HeldMemory memory, Supplier<ClusterRecord> cluster) {
         this.sizeLimit = sizeLimit;
         this.memory = memory;
-        this.allowsBinaryIds = cluster.has(CatalogFeature.BINARY_IDS);
+        this.cluster = cluster;
     }
 
     /** Starts a message: a header frame must come next. */
@@ -117,7 +118,8 @@ final class ContentAssembly {
         }
         byte[] taken = new byte[length];
         in.getBytes(index, taken);
-        PropertiesCodec.decode(taken, allowsBinaryIds); // Rejects malformed properties before anything relies on them.
+        // Rejects malformed properties before anything relies on them.
+        PropertiesCodec.decode(taken, cluster.get().has(CatalogFeature.BINARY_IDS));
         header = BasicFormat.INSTANCE.header(taken);
     }
 

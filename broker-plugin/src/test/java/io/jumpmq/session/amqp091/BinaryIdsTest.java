@@ -86,13 +86,27 @@ class BinaryIdsTest {
         assertThat(text.messageId()).isEqualTo("%80%00%25");
     }
 
+    private void setOtherNodesVersion(int catalogVersion) {
+        Member other = new Member(NodeId.of(9, 9), "other", "localhost", 1, "1");
+        CatalogActor catalog = broker.broker().commands();
+        catalog.loop().run(() -> catalog.apply(List.of(new Change.MemberPut(other, catalogVersion))));
+    }
+
+    @Test
+    void aChannelFromBeforeTheEndOfAnUpgradeAcceptsThem() {
+        setOtherNodesVersion(CatalogFeature.BINARY_IDS.version() - 1);
+        SteppedClient client = connect();
+        declare(client, "q", Map.of());
+        setOtherNodesVersion(CatalogFeature.BINARY_IDS.version());
+
+        publish(client);
+
+        assertThat(get(client, "q")).endsWith(IDS);
+    }
+
     @Test
     void theyAreRefusedWhileANodeCannotDecodeThem() {
-        Member older = new Member(NodeId.of(9, 9), "older", "localhost", 1, "1");
-        CatalogActor catalog = broker.broker().commands();
-        catalog.loop()
-                .run(() ->
-                        catalog.apply(List.of(new Change.MemberPut(older, CatalogFeature.BINARY_IDS.version() - 1))));
+        setOtherNodesVersion(CatalogFeature.BINARY_IDS.version() - 1);
         SteppedClient client = connect();
 
         publish(client);
