@@ -171,9 +171,18 @@ public final class FieldTable {
         if (!containsOctet('L')) {
             return this;
         }
-        byte[] standard = bytes.clone();
-        standardize(Unpooled.wrappedBuffer(standard), true);
-        return Arrays.equals(standard, bytes) ? this : new FieldTable(standard, null);
+        return retyped('L', 'l');
+    }
+
+    /** The reverse of {@link #withStandardTypes}. py-amqp reads the type l as unsigned, and cannot write such a value again. */
+    public FieldTable withPyAmqpTypes() {
+        return retyped('l', 'L');
+    }
+
+    private FieldTable retyped(char from, char to) {
+        byte[] changed = bytes.clone();
+        retype(Unpooled.wrappedBuffer(changed), true, from, to);
+        return Arrays.equals(changed, bytes) ? this : new FieldTable(changed, null);
     }
 
     private boolean containsOctet(char wanted) {
@@ -185,18 +194,18 @@ public final class FieldTable {
         return false;
     }
 
-    /** Replaces the type L in place, in the entries of a table or, without names, in the elements of an array. */
-    private static void standardize(ByteBuf values, boolean haveNames) {
+    /** Replaces a type in place, in the entries of a table or, without names, in the elements of an array. */
+    private static void retype(ByteBuf values, boolean haveNames, char from, char to) {
         while (values.isReadable()) {
             if (haveNames) {
                 values.skipBytes(values.readUnsignedByte());
             }
             byte type = values.getByte(values.readerIndex());
-            if (type == 'L') {
-                values.setByte(values.readerIndex(), 'l');
+            if (type == from) {
+                values.setByte(values.readerIndex(), to);
             }
             if (type == 'F' || type == 'A') {
-                standardize(values.readSlice(values.skipBytes(1).readInt()), type == 'F');
+                retype(values.readSlice(values.skipBytes(1).readInt()), type == 'F', from, to);
             } else if (type == 'S' || type == 'x') {
                 values.skipBytes(values.skipBytes(1).readInt());
             } else {

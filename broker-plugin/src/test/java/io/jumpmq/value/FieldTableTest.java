@@ -29,6 +29,7 @@ class FieldTableTest {
 
         assertThat(received.withStandardTypes().encoded()).isEqualTo(STANDARD.encoded());
         assertThat(received.encoded()).isNotEqualTo(STANDARD.encoded());
+        assertThat(STANDARD.withPyAmqpTypes().encoded()).isEqualTo(received.encoded());
     }
 
     @Test

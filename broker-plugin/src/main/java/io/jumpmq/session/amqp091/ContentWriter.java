@@ -1,5 +1,6 @@
 package io.jumpmq.session.amqp091;
 
+import io.jumpmq.amqp.EncodedProperties;
 import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
@@ -7,6 +8,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.request.Receipt;
+import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.ReplyCode;
 import io.jumpmq.value.ShortString;
 import io.netty.buffer.ByteBuf;
@@ -26,10 +28,12 @@ final class ContentWriter {
 
     private final int number;
     private final OpenConnection connection;
+    private final boolean isForPyAmqp;
 
     ContentWriter(int number, OpenConnection connection) {
         this.number = number;
         this.connection = connection;
+        this.isForPyAmqp = connection.client().isPyAmqp();
     }
 
     /**
@@ -48,7 +52,7 @@ final class ContentWriter {
         out.put((byte) exchange.length).put(exchange);
         out.put((byte) key.length).put(key);
         FrameWriter.end(out);
-        content(out, properties, message.body());
+        content(out, inClientsTypes(properties), message.body());
     }
 
     void getOk(long tag, Delivery delivery, int left, QueueRecord queue, @Nullable Receipt receipt) {
@@ -62,7 +66,20 @@ final class ContentWriter {
         writeShort(out, message.routingKey());
         out.writeInt(left);
         FrameWriter.end(out, start);
-        content(DeliveredProperties.of(message, delivery, queue, receipt, connection.frameMax()), message.body());
+        content(
+                inClientsTypes(DeliveredProperties.of(message, delivery, queue, receipt, connection.frameMax())),
+                message.body());
+    }
+
+    /** The result has the same length. */
+    @SuppressWarnings("ReferenceEquality") // Equal tables may differ in their types.
+    private byte[] inClientsTypes(byte[] properties) {
+        if (!isForPyAmqp) {
+            return properties;
+        }
+        FieldTable standard = EncodedProperties.headers(properties);
+        FieldTable headers = standard.withPyAmqpTypes();
+        return headers == standard ? properties : EncodedProperties.withHeaders(properties, headers);
     }
 
     void giveBack(Message message, String why) {

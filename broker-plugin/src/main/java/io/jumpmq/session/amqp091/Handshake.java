@@ -45,6 +45,10 @@ sealed interface Handshake extends ConnectionState {
          * clients expect RabbitMQ's rule: the limit applies only to later consumers.
          */
         boolean expectsImmediateQos() {
+            return isPyAmqp();
+        }
+
+        boolean isPyAmqp() {
             return "py-amqp".equals(String.valueOf(properties().get("product")));
         }
 
