@@ -114,6 +114,7 @@ class ElasticStoryTest {
                     "duplicates",
                     "copies",
                     "repeated copies",
+                    "possible retries",
                     "loads",
                     "gets",
                     "gets with tenants",

@@ -139,7 +139,11 @@ final class Rules {
     }
 
     Rules deduplicating(long windowMillis) {
-        deduplication = new DeduplicationSettings(windowMillis, IdSource.DEFAULT);
+        return deduplicating(windowMillis, false);
+    }
+
+    Rules deduplicating(long windowMillis, boolean sparesRetries) {
+        deduplication = new DeduplicationSettings(windowMillis, IdSource.DEFAULT, sparesRetries);
         return this;
     }
 
