@@ -171,6 +171,28 @@ class PoisonHeadsTest {
     }
 
     @Test
+    void aRealOutageSeesOneLaterMessageInEachSpanOfRetries() {
+        publish("k", 50, "1", "2", "3");
+
+        work(700_000, name -> true);
+
+        assertThat(delivered).filteredOn(name -> !name.endsWith("#1")).hasSizeBetween(50, 100);
+    }
+
+    @Test
+    void aNewLeaderLooksAheadToo() {
+        publish("k", 20, "poison", "1", "2");
+        workOnPoison(5_000);
+        test.failOver();
+        test.consume("c", 10);
+
+        workOnPoison(15_000);
+
+        assertThat(test.output.deadLetters).hasSize(20);
+        assertEachKeyInOrder(20, "1", "2");
+    }
+
+    @Test
     void noMessagePassesTheGate() {
         publish("k", 5, "poison");
         test.queue.gate().moveTo(test.queue.nextPosition(), 0, test.now);
