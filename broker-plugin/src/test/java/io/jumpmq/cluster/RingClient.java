@@ -79,6 +79,10 @@ final class RingClient implements SimulatedClient.Listener {
         return this;
     }
 
+    void cancel() {
+        peer.send(1, new Method.BasicCancel("c", false));
+    }
+
     void get(String queue) {
         peer.send(1, new Method.BasicGet(queue, false));
     }

@@ -16,6 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which rows a plain queue gets, by its place on a ring. {@link RingStatusStory} covers what its consumers do. */
 class RingQueueRowsTest extends SimulatedRing {
@@ -56,6 +57,64 @@ class RingQueueRowsTest extends SimulatedRing {
 
         assertThat(rows("b")).isEmpty();
         assertThat(leader("b").keys().figures().stuckKeys()).isZero();
+    }
+
+    /** Returns a client that has cancelled with two deliveries, while a third message and another consumer wait. */
+    private RingClient cancelWithBacklog(String queue, Map<String, Object> arguments) throws IOException {
+        declare(0, arguments, arguments);
+        RingClient first = connect().consume(queue, 2);
+        run(100);
+        consume(queue);
+        List.of("1", "2", "3").forEach(body -> publisher.publish("", queue, body, 0));
+        run(100);
+        first.cancel();
+        return first;
+    }
+
+    /** Queue a is on the ring, and b is on none. */
+    @ParameterizedTest
+    @CsvSource({"a, hanging critical", "b, hanging warning"})
+    void aCancelledConsumerThatSettlesNothingIsListedWithinAMinuteUntilItsClientStops(String queue, String row)
+            throws IOException {
+        RingClient first = cancelWithBacklog(queue, Map.of("x-single-active-consumer", true));
+        review(52);
+        assertThat(rows(queue)).isEmpty();
+
+        review(8);
+        assertThat(rows(queue)).containsExactly(row);
+        QueueRecord record = node.vhost().queue(queue);
+        assertThat(ListedProblem.textForMonitor(node.vhost(), record, leader(queue), node.nowMillis()))
+                .contains("waits for a cancelled one, which has not settled 2 messages");
+
+        first.close();
+        RingClient next = clients.get(clients.size() - 1);
+        run(100);
+        List.of("1", "2", "3").forEach(body -> ack(next, body));
+        review(4);
+        assertThat(rows(queue)).isEmpty();
+    }
+
+    @Test
+    void eachSettlementGivesACancelledConsumerMoreTime() throws IOException {
+        RingClient first = cancelWithBacklog("b", Map.of("x-single-active-consumer", true));
+        review(50);
+
+        first.ack();
+
+        review(50);
+        assertThat(rows("b")).isEmpty();
+        review(10);
+        assertThat(rows("b")).containsExactly("hanging warning");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "b"})
+    void aCancelledConsumerMayTakeTheExpectedWait(String queue) throws IOException {
+        cancelWithBacklog(queue, Map.of("x-single-active-consumer", true, "x-expected-wait", 120_000));
+
+        review(110);
+
+        assertThat(rows(queue)).isEmpty();
     }
 
     @Test

@@ -235,6 +235,13 @@ public final class RingTopology {
         return weights;
     }
 
+    /** The queues that these members of a ring are, or can route to. Only the catalog's loop may call this. */
+    public Set<QueueRecord> queuesOf(Collection<RingMember> members) {
+        List<Destination> destinations =
+                members.stream().map(RingMember::destination).toList();
+        return walk(destinations, new HashSet<>(), exchange -> next(exchange, RingTopology::boundTo));
+    }
+
     private static List<Destination> boundTo(ExchangeRecord exchange) {
         return exchange.bindings.stream().map(BindingRecord::destination).toList();
     }
@@ -281,7 +288,7 @@ public final class RingTopology {
     }
 
     private static Set<QueueRecord> walk(
-            Collection<ExchangeRecord> from,
+            Collection<? extends Destination> from,
             Set<ExchangeRecord> passed,
             Function<ExchangeRecord, List<Destination>> next) {
         Set<QueueRecord> queues = new LinkedHashSet<>();

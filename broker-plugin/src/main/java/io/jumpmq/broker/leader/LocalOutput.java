@@ -208,6 +208,11 @@ final class LocalOutput implements QueueOutput, Forwarder.Failures {
     }
 
     @Override
+    public long keysVersion() {
+        return context.queues().keyGains().versionOf(queue);
+    }
+
+    @Override
     public long keepBytes() {
         return context.memory().keepBytes();
     }

@@ -417,6 +417,7 @@ public final class MessageQueue {
         consumer.reattach(endpoint, terms);
         parts.deliveryMemory().recount(consumer);
         consumers.resume(consumer);
+        consumers.tellRole(consumer);
     }
 
     /** The interface through which consumers keep their unsettled deliveries across a failover or a reconnection. */

@@ -25,6 +25,7 @@ import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stats.QueueStat;
 import io.jumpmq.broker.queue.stats.RingQueueStatus;
 import io.jumpmq.broker.queue.stats.StuckFigures;
+import io.jumpmq.broker.queue.stats.SuccessorWait;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -181,10 +182,11 @@ public final class QueueStatistics {
     }
 
     /**
-     * Updates an elastic queue's verdict on whether it keeps up, and its warnings about consumers. Call it on the
-     * queue's loop.
+     * Times a single active consumer's wait for its predecessor, or updates an elastic queue's verdict and its warnings
+     * about consumers. Call it on the queue's loop.
      */
     public void reviewConsumers(long nowMillis) {
+        consumers.reviewSuccession(unacked, nowMillis);
         if (ready instanceof BucketBacklog buckets) {
             reviewLease(nowMillis);
             ElasticStatistics.review(buckets, unacked, lease.missesConsumerSinceMillis(), nowMillis);
@@ -244,6 +246,19 @@ public final class QueueStatistics {
     public @Nullable RingQueueStatus ringStatus() {
         RingQueueMeter meter = meter();
         return meter == null ? null : meter.status();
+    }
+
+    /** See {@code QueueLeader.overdueSuccessorWait}. */
+    public @Nullable SuccessorWait overdueSuccessorWait(long nowMillis) {
+        SuccessorWait wait = consumers.successorWait();
+        if (wait == null || ready.count() == ready.parkedCount()) {
+            return null;
+        }
+        RingQueueStatus status = ringStatus();
+        boolean isOverdue = isMeasuredOnRing()
+                ? status != null && status.hang() != null // A ring's queue also knows how long its jobs take.
+                : nowMillis - wait.sinceMillis() >= Math.max(RingQueueStatus.HELD_MILLIS, expectedWaitMillis());
+        return isOverdue ? wait : null;
     }
 
     /** See {@code QueueLeader.expectedWaitMillis}. */

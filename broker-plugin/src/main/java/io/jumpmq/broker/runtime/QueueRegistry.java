@@ -51,6 +51,7 @@ public final class QueueRegistry {
     private final PauseWarnings pauses;
     private final AbandonedQueues abandoned;
     private final SpreadRings spread;
+    private final KeyGains keyGains;
     private final NodeRoutes routes;
 
     /** The queues that run here, by the ids under which the store keeps them. */
@@ -105,6 +106,7 @@ public final class QueueRegistry {
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.abandoned = new AbandonedQueues(context, loops.isEmpty() ? commands.loop() : loops.get(0));
         this.spread = new SpreadRings(context);
+        this.keyGains = new KeyGains(context);
         this.pauses = new PauseWarnings(context);
         this.routes = new NodeRoutes(commands);
         placement.attach(context);
@@ -147,6 +149,7 @@ public final class QueueRegistry {
     /** A ring is about to change. */
     public void ringChanging(VirtualHost vhost, ExchangeRecord ring) {
         pauses.changing(vhost, ring);
+        keyGains.changing(vhost, ring);
     }
 
     public AbandonedQueues abandoned() {
@@ -155,6 +158,10 @@ public final class QueueRegistry {
 
     public SpreadRings spread() {
         return spread;
+    }
+
+    public KeyGains keyGains() {
+        return keyGains;
     }
 
     public PauseWarnings pauses() {
@@ -168,6 +175,7 @@ public final class QueueRegistry {
     /** A queue was deleted. */
     public void deleted(QueueRecord queue) {
         pauses.deleted(queue);
+        keyGains.deleted(queue);
         placement.deleted(queue, this);
         context.backpressure().deleted(queue.port());
     }

@@ -46,6 +46,16 @@ class SuccessorFailoverTest extends FailoverScenario {
         cluster.run(3_000);
     }
 
+    private void spreadByRing() {
+        RecordingClient setup = connect();
+        FieldTable spread = FieldTable.of(Map.of("x-spread-consumers", true));
+        setup.call(
+                new Method.ExchangeDeclare("ring", "x-consistent-hash", false, true, false, false, false, spread),
+                Method.ExchangeDeclareOk.class);
+        setup.call(new Method.QueueBind(Q, "ring", "1", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        cluster.run(1_000);
+    }
+
     /** Returns a client that has cancelled its consumer, and holds this many of four messages. */
     private RecordingClient cancelledWith(int held) {
         fill(4);
@@ -84,6 +94,21 @@ class SuccessorFailoverTest extends FailoverScenario {
 
         next.awaitDeliveries(4);
         assertThat(next.bodies()).isEqualTo(numbers(0, 4));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TRANSFER", "CRASH"})
+    void thatAlsoHoldsIfOnlyItsRingGivesTheQueueASingleActiveConsumer(Change change) {
+        cluster.declareQuorum(Q, Map.of());
+        spreadByRing();
+        RecordingClient first = cancelledWith(1);
+        RecordingClient next = connect().consume(Q, 0, false);
+
+        apply(change);
+        assertThat(next.deliveries).isEmpty();
+
+        first.ackAll();
+        next.awaitDeliveries(1);
     }
 
     @Test
@@ -158,12 +183,7 @@ class SuccessorFailoverTest extends FailoverScenario {
     @Test
     void aConsumerWithAutomaticAcknowledgementKeepsASpreadQueueAtANewLeader() {
         declareFor(Change.MOVE);
-        RecordingClient setup = connect();
-        FieldTable spread = FieldTable.of(Map.of("x-spread-consumers", true));
-        setup.call(
-                new Method.ExchangeDeclare("ring", "x-consistent-hash", false, true, false, false, false, spread),
-                Method.ExchangeDeclareOk.class);
-        setup.call(new Method.QueueBind(Q, "ring", "1", false, FieldTable.EMPTY), Method.QueueBindOk.class);
+        spreadByRing();
         RecordingClient first = connect().consume(Q, 0, true);
         fill(1);
         RecordingClient preferred = connect().join(Q, Map.of("x-priority", 1));

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.OutageGate;
+import io.jumpmq.broker.queue.stats.SuccessorWait;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -28,7 +29,8 @@ public final class Consumers implements OutageGate {
      */
     private final List<QueueConsumer> draining = new ArrayList<>();
 
-    private boolean singleActive;
+    /** Null unless the queue has a single active consumer. */
+    private @Nullable ActiveRole role;
 
     /** Whether the queue has a single active consumer without having been declared with one. */
     private boolean isSingleActiveGiven;
@@ -37,7 +39,7 @@ public final class Consumers implements OutageGate {
     private boolean prefersNewest;
 
     public Consumers(boolean singleActive, Dispatcher dispatcher, DeliveryControl control) {
-        this.singleActive = singleActive;
+        this.role = singleActive ? new ActiveRole() : null;
         this.dispatcher = dispatcher;
         this.control = control;
     }
@@ -50,7 +52,7 @@ public final class Consumers implements OutageGate {
         if (isShovel(consumer) && all.stream().anyMatch(other -> other.tag().equals(consumer.tag()))) {
             return false;
         }
-        if (singleActive && !isSingleActiveGiven) {
+        if (hasSingleActive() && !isSingleActiveGiven) {
             return !consumer.exclusive();
         }
         return all.isEmpty() || (!consumer.exclusive() && !all.iterator().next().exclusive());
@@ -69,6 +71,14 @@ public final class Consumers implements OutageGate {
     public void add(QueueConsumer consumer) {
         all.add(consumer);
         dispatcher.add(consumer);
+        tellRole(consumer);
+    }
+
+    /** Tells a consumer with the next {@link #prepareDeliveries} whether it is the single active one, if the queue has one. */
+    public void tellRole(QueueConsumer consumer) {
+        if (role != null) {
+            role.joined(consumer);
+        }
     }
 
     /**
@@ -81,8 +91,11 @@ public final class Consumers implements OutageGate {
         List<QueueConsumer> known = leaving.stream().filter(all::remove).toList();
         for (QueueConsumer consumer : known) {
             draining.remove(consumer);
-            if (singleActive || closing) {
+            if (hasSingleActive() || closing) {
                 predecessors.add(consumer);
+            }
+            if (role != null) {
+                role.left(consumer, closing);
             }
         }
         dispatcher.remove(new ArrayList<>(known));
@@ -91,13 +104,13 @@ public final class Consumers implements OutageGate {
 
     /** Notes that a consumer has kept a delivery across a failover or a reconnection. */
     void claimed(@Nullable QueueConsumer consumer) {
-        if (singleActive && consumer != null) {
+        if (hasSingleActive() && consumer != null) {
             predecessors.add(consumer);
         }
     }
 
     boolean hasSingleActive() {
-        return singleActive;
+        return role != null;
     }
 
     Predecessors predecessors() {
@@ -110,6 +123,7 @@ public final class Consumers implements OutageGate {
         all.clear();
         predecessors.clear();
         draining.clear();
+        role = null;
         dispatcher.remove(leaving);
         return leaving;
     }
@@ -124,9 +138,7 @@ public final class Consumers implements OutageGate {
                 holders.stream().filter(holder -> !all.contains(holder)).toList();
         dispatcher.remove(new ArrayList<>(all));
         dispatcher = successor;
-        singleActive = false;
-        isSingleActiveGiven = false;
-        predecessors.clear();
+        endSingleActive();
         gone.forEach(successor::add); // Each then belongs to a member, as if it had left this dispatcher.
         successor.remove(gone);
         all.forEach(successor::add);
@@ -144,19 +156,46 @@ public final class Consumers implements OutageGate {
         }
         dispatcher.remove(new ArrayList<>(all));
         dispatcher = on ? new SingleActiveDispatcher(allowsTakeover) : new RoundRobinDispatcher(control);
-        singleActive = on;
-        isSingleActiveGiven = on;
-        if (!on) {
-            predecessors.clear();
+        if (on) {
+            role = new ActiveRole();
+            isSingleActiveGiven = true;
+            all.forEach(this::tellRole);
+        } else {
+            endSingleActive();
         }
         all.stream()
                 .sorted(Comparator.comparingInt(QueueConsumer::unacknowledged).reversed())
                 .forEach(dispatcher::add);
     }
 
+    private void endSingleActive() {
+        if (role != null) {
+            ActiveRole.end(all);
+        }
+        role = null;
+        isSingleActiveGiven = false;
+        predecessors.clear();
+    }
+
     /** See {@link Dispatcher#prepareDeliveries}. */
     void prepareDeliveries(long nowMillis) {
         dispatcher.prepareDeliveries(nowMillis);
+        if (role != null) {
+            predecessors.noteSettlements(active());
+            role.announce(active(), predecessors.holdBack(active()));
+        }
+    }
+
+    /** Looks for a single active consumer that waits for a predecessor. To be called every few seconds. */
+    public void reviewSuccession(UnackedMessages unacked, long nowMillis) {
+        if (role != null) {
+            predecessors.review(active(), unacked, nowMillis);
+        }
+    }
+
+    /** Null unless {@link #reviewSuccession} has found a wait that still lasts. Any thread may call it. */
+    public @Nullable SuccessorWait successorWait() {
+        return predecessors.successorWait();
     }
 
     /**

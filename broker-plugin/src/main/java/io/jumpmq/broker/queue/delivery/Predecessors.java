@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.stats.SuccessorWait;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +28,7 @@ final class Predecessors {
     private final Map<Integer, Missing> missing = new HashMap<>(0);
     private int lastAttempt = Resumed.GONE;
     private @Nullable QueueConsumer departed;
+    private volatile @Nullable SuccessorWait successorWait;
 
     /** Makes all other consumers wait until this one has settled its deliveries. */
     void add(QueueConsumer consumer) {
@@ -46,6 +48,40 @@ final class Predecessors {
 
     void clear() {
         holders.clear();
+        successorWait = null;
+    }
+
+    /** Starts to time the active consumer's wait, unless a worker has asked for more time. To be called every few seconds. */
+    void review(@Nullable QueueConsumer active, UnackedMessages unacked, long nowMillis) {
+        if (active == null || !holdBack(active) || !unacked.extendedConsumers().isEmpty()) {
+            successorWait = null;
+        } else if (successorWait == null) {
+            successorWait = unacked.entries()
+                    .filter(entry -> entry.consumer() != active && holders.contains(entry.consumer()))
+                    .findAny()
+                    .map(entry -> new SuccessorWait(heldBesides(active), entry.position(), nowMillis))
+                    .orElse(null);
+        }
+    }
+
+    /** Stops timing the wait if one of its deliveries has been settled. */
+    void noteSettlements(@Nullable QueueConsumer active) {
+        SuccessorWait timed = successorWait;
+        if (timed != null && (active == null || timed.deliveries() != heldBesides(active))) {
+            successorWait = null;
+        }
+    }
+
+    private int heldBesides(QueueConsumer active) {
+        return holders.stream()
+                .filter(holder -> holder != active)
+                .mapToInt(QueueConsumer::unacknowledged)
+                .sum();
+    }
+
+    /** Any thread may call it. */
+    @Nullable SuccessorWait successorWait() {
+        return successorWait;
     }
 
     /** See {@link Claimable#departed}. */

@@ -6,6 +6,7 @@ import io.jumpmq.broker.queue.stats.GiveUps;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
 import io.jumpmq.broker.queue.stats.RingQueueStatus;
+import io.jumpmq.broker.queue.stats.SuccessorWait;
 import io.jumpmq.broker.queue.stats.TenantListing;
 import io.jumpmq.broker.queue.stored.LogListener;
 import io.jumpmq.broker.queue.stored.Remainder;
@@ -92,6 +93,9 @@ public interface QueueLeader extends LeaderPort, LogListener {
 
     /** Null unless this is a plain queue on a ring, and something troubles it. Any thread may call it. */
     @Nullable RingQueueStatus ringStatus();
+
+    /** Null unless messages wait for a cancelled single active consumer that has settled nothing for too long. Any thread may call it. */
+    @Nullable SuccessorWait overdueSuccessorWait(long nowMillis);
 
     /** See {@code StoredTimes.corrected}. Any thread may call it. */
     long correctedExpiry(LogListener.Stored stored);
