@@ -52,7 +52,13 @@ class SharedChannelTest {
         }
         home = cluster.nodes().get(0);
         command(RingCatalogCommands.declareExchange(home.broker(), RING, "x-consistent-hash"));
-        Map<String, Object> arguments = Map.of("x-queue-type", type, "x-dead-letter-exchange", "dead");
+        Map<String, Object> arguments = Map.of(
+                "x-queue-type",
+                type,
+                "x-dead-letter-exchange",
+                "dead",
+                "x-single-active-consumer",
+                !type.equals("elastic"));
         for (String queue : QUEUES) {
             command(RingCatalogCommands.declareQueue(home.broker(), queue, arguments));
             command(RingCatalogCommands.bind(home.broker(), queue));
@@ -171,7 +177,9 @@ class SharedChannelTest {
         work(70, 1);
 
         assertThat(kinds("c")).containsExactly("behind warning");
-        assertThat(text("c")).contains("with a prefetch limit of 250", "A low prefetch limit");
+        assertThat(text("c"))
+                .contains("with a prefetch limit of 250", "A low prefetch limit")
+                .doesNotContain("stop it", "restart");
         assertThat(leader("c").keys().figures().stuckKeys()).isZero();
         work(50, 1);
         assertNothingHung();
@@ -210,7 +218,7 @@ class SharedChannelTest {
         pass(8);
         assertThat(kinds("b")).containsExactly("hanging critical");
         assertThat(kinds("c")).containsExactly("hanging critical");
-        assertThat(text("c")).contains("No handler has seen this message");
+        assertThat(text("c")).contains("This message is not the cause");
 
         work(6, 1);
         assertThat(kinds("c")).containsExactly("behind warning");
@@ -227,8 +235,8 @@ class SharedChannelTest {
 
         pass(62);
 
-        assertThat(text("a")).doesNotContain("do not skip it");
-        assertThat(List.of(text("b"), text("c"))).allMatch(text -> text.contains("do not skip it"));
+        assertThat(text("a")).doesNotContain("This message is not the cause");
+        assertThat(List.of(text("b"), text("c"))).allMatch(text -> text.contains("This message is not the cause"));
         assertThat(QUEUES)
                 .filteredOn(queue -> leader(queue).ringStatus().hang().again() != null)
                 .containsExactly("a");
@@ -243,7 +251,7 @@ class SharedChannelTest {
         work(60, 1, body -> body.startsWith("a"));
 
         assertThat(kinds("b")).containsExactly("hanging critical");
-        assertThat(text("b")).doesNotContain("No handler has seen");
+        assertThat(text("b")).doesNotContain("This message is not the cause");
     }
 
     @Test

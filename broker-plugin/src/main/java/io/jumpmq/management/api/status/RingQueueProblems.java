@@ -39,7 +39,7 @@ public final class RingQueueProblems {
                     + " the queue allows. If several messages hang, check the service behind the consumers.";
 
     private static final String BLOCKED =
-            "No handler has seen this message, so do not skip it. Follow the row of the queue whose message hangs. If there is none,"
+            "This message is not the cause. Follow the row of the earlier delivery's queue. If there is none,"
                     + " stop that consumer's process, by force if necessary, and start it again.";
 
     private static final String LONG_JOBS =
@@ -49,11 +49,12 @@ public final class RingQueueProblems {
             "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
                     + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
 
+    private static final String SLOW_WORKER = "If the queue's worker is slower than the others, repair or stop it.";
+
     /** The active consumer's connection may serve other queues too, and other workers can take over the queue in order. */
-    private static final String MORE_WORKERS =
-            "If the queue's worker is slower than the others, repair or stop it. If that worker is busy with several queues,"
-                    + " start more workers, and let the ring's policy key spread-consumers share the queues among them. Otherwise make the"
-                    + " worker faster, lower this queue's weight, or add a queue to the ring. Only an ordered ring keeps the moved keys in order.";
+    private static final String MORE_WORKERS = "If the worker is busy with several queues,"
+            + " start more workers, and let the ring's policy key spread-consumers share the queues among them. Otherwise make the"
+            + " worker faster, lower this queue's weight, or add a queue to the ring. Only an ordered ring keeps the moved keys in order.";
 
     private final QueueRecord queue;
     private final QueueLeader leader;
@@ -148,16 +149,23 @@ public final class RingQueueProblems {
                             innocent),
                     reading("running"));
         }
-        String capacity = queue.hasSingleActiveConsumer() ? MORE_WORKERS : MORE_CAPACITY;
         return problem.next(
                 VerdictDocument.sentences(
                         status.prefetch().orElse(1) == 1 ? "" : LOWER_PREFETCH,
                         hotKey == null
-                                ? capacity
+                                ? capacity()
                                 : "No weight splits a key. Make the consumer faster, or publish with a finer key.",
                         late.waitsFor() == Obstacle.ORDER ? LONG_JOBS : "",
                         late.isShrinking() ? "" : innocent),
                 showRing().with("--observed"));
+    }
+
+    /** A worker whose channel moves through a backlog of several queues needs help, and no repair. */
+    private String capacity() {
+        if (!queue.hasSingleActiveConsumer()) {
+            return MORE_CAPACITY;
+        }
+        return status.prefetch().isPresent() ? MORE_WORKERS : SLOW_WORKER + " " + MORE_WORKERS;
     }
 
     private String sharedChannel() {
