@@ -1,6 +1,4 @@
-"""A Celery application with default settings, publisher confirms and a second, elastic queue.
-
-Run as a script, it starts a worker and checks it.
+"""A Celery application with default settings. Run as a script, it starts a worker and checks it.
 
 CELERY_BROKER_URL names the broker.
 """
@@ -10,14 +8,10 @@ import subprocess
 import sys
 
 import celery
-import kombu
 
 TIMEOUT_SECONDS = 90
 
 app = celery.Celery("celery_tasks", backend="rpc://")
-BY_TASK_ID = {"x-queue-type": "elastic", "x-deduplication-header": "id"}
-app.conf.task_queues = [kombu.Queue("celery"), kombu.Queue("elastic", routing_key="elastic", queue_arguments=BY_TASK_ID)]
-app.conf.broker_transport_options = {"confirm_publish": True}
 
 
 @app.task
@@ -32,18 +26,10 @@ def retry_twice(self):
     return self.request.retries
 
 
-@app.task(bind=True, acks_late=True, queue="elastic")
-def retry_with_same_id(self):
-    if self.request.retries < 2:
-        raise self.retry(countdown=0.1, headers=self.request.headers)
-    return self.request.retries
-
-
 def check():
     print("call", add.delay(1, 2).get(TIMEOUT_SECONDS))
     print("chain", (add.s(1, 2) | add.s(4))().get(TIMEOUT_SECONDS))
     print("retry", retry_twice.delay().get(TIMEOUT_SECONDS))
-    print("retry with the same id", retry_with_same_id.delay().get(TIMEOUT_SECONDS))
     # The worker holds these unacknowledged, and starts with a prefetch limit of 4.
     for _ in range(10):
         add.apply_async((0, 0), countdown=600)

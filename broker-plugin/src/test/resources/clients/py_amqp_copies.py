@@ -40,10 +40,8 @@ publish("copy", job.headers)
 consuming.basic_ack(job.delivery_tag)
 
 copy = receive()
-publish("rebuilt", {"x-deduplication-header": "17"})
-publish("rebuilt again", {"x-deduplication-header": "17"})
+publish("duplicate", {"x-deduplication-header": "17"})
 publish("last", {})
 consuming.basic_ack(copy.delivery_tag)
 
-consuming.basic_ack(receive().delivery_tag)
 receive()

@@ -35,24 +35,16 @@ class PythonToolsIT {
 
         String output = run(Map.of("CELERY_BROKER_URL", url), python(), PROGRAMS + "celery_tasks.py");
 
-        assertThat(output.lines())
-                .contains(
-                        "call 3",
-                        "chain 7",
-                        "retry 2",
-                        "retry with the same id 2",
-                        "behind countdowns 5",
-                        "scheduled 10");
+        assertThat(output.lines()).contains("call 3", "chain 7", "retry 2", "behind countdowns 5", "scheduled 10");
     }
 
     @Test
-    void aPyAmqpWorkerRetriesAJobWithItsHeadersOrBuildsItAnew() throws Exception {
+    void aPyAmqpWorkerRetriesAJobWithItsHeaders() throws Exception {
         assumeTrue(Installed.has("py-amqp (python3-amqp)", python(), "-c", "import amqp"));
 
         String output = run(Map.of(), python(), PROGRAMS + "py_amqp_copies.py", String.valueOf(broker.port()));
 
-        assertThat(output.lines())
-                .containsExactly("job [-1099511627776]", "copy [-1099511627776]", "rebuilt None", "last None");
+        assertThat(output.lines()).containsExactly("job [-1099511627776]", "copy [-1099511627776]", "last None");
     }
 
     @Test

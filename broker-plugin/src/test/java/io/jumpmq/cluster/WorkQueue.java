@@ -23,7 +23,6 @@ record WorkQueue(String name, Map<String, Object> arguments) {
     static WorkQueue standard() {
         Map<String, Object> arguments = new HashMap<>(DEAD_LETTERING);
         arguments.put("x-queue-type", "elastic");
-        arguments.put("x-deduplication-window", 300_000);
         arguments.put("x-delayed-retry-min", STANDARD_DELAY_MILLIS / 2);
         arguments.put("x-delayed-retry-max", STANDARD_DELAY_MILLIS);
         return new WorkQueue(STANDARD, arguments);
@@ -131,9 +130,8 @@ record WorkQueue(String name, Map<String, Object> arguments) {
         return !arguments.containsKey("x-single-active-consumer");
     }
 
-    /** Whether it discards every resend. A default window accepts one while a consumer holds the message. */
     boolean deduplicates() {
-        return arguments.containsKey("x-deduplication-window");
+        return arguments.containsKey("x-deduplication-window") || "elastic".equals(arguments.get("x-queue-type"));
     }
 
     /** Whether its overflow mode is drop-head. Such a queue ends a ring wait rather than drop a held message. */

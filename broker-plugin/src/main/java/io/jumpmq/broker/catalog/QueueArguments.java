@@ -105,6 +105,7 @@ public final class QueueArguments {
         OptionalLong timeout = number(QueueSetting.CONSUMER_TIMEOUT);
         // A policy's timeout has no maximum, and a deadline must not overflow.
         timeout = timeout.orElse(0) > SettingValues.MAX_MILLIS ? OptionalLong.of(SettingValues.MAX_MILLIS) : timeout;
+        String idHeader = text(QueueSetting.DEDUPLICATION_HEADER);
         return new QueueSettings(
                 quorum,
                 declared.durable(),
@@ -130,7 +131,8 @@ public final class QueueArguments {
                 elastic,
                 retries(exchange != null, ownLimit),
                 word(QueueSetting.ON_REJECT, OnReject.class),
-                deduplication(),
+                new DeduplicationSettings(
+                        number(QueueSetting.DEDUPLICATION_WINDOW).orElse(0), new IdSource(idHeader)),
                 limits(QueueSetting.DELIVERY_RATE, QueueSetting.MAX_UNACKED),
                 number(QueueSetting.EXPECTED_WAIT));
     }
@@ -199,14 +201,6 @@ public final class QueueArguments {
                 isAskedFor || (detection == null && (hasElasticType || isLimited)),
                 hasElasticType || isAskedFor,
                 detection == null && isLimited);
-    }
-
-    private DeduplicationSettings deduplication() {
-        EffectiveSetting window = QueueSetting.DEDUPLICATION_WINDOW.resolve(declared.arguments(), policy);
-        return new DeduplicationSettings(
-                window.value() instanceof Long millis ? millis : 0,
-                new IdSource(text(QueueSetting.DEDUPLICATION_HEADER)),
-                hasElasticType && window.source() == EffectiveSetting.Source.DEFAULT);
     }
 
     private DeliveryLimits limits(QueueSetting rate, QueueSetting maxUnacked) {

@@ -62,15 +62,10 @@ final class Intake {
         Message message = isMoved ? RemainingTtl.detach(arriving) : arriving;
         MessageId id = window.idOf(message);
         if (id != null && window.knows(id, message, nowMillis)) {
-            Message retry = window.asRetry(id, message, nowMillis);
-            if (retry != null) {
-                message = retry;
-                id = window.idOf(retry);
-            } else if (window.discard(message, ticket)) {
+            if (window.discard(message, ticket)) {
                 return true;
-            } else {
-                id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
             }
+            id = null; // A duplicate that is exempt from deduplication. Its id is already recorded.
         }
         if (wouldOverflow(settings, message, isMoved) || !ready.prepare(message, source != PublishSource.CLIENT)) {
             refuse(settings, message, ticket, nowMillis);

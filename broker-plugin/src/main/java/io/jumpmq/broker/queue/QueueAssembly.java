@@ -106,7 +106,7 @@ final class QueueAssembly {
         }
 
         this.deliveryMemory = new DeliveryMemory(unacked, consumers, storage);
-        this.window = new Deduplication(settings.deduplication(), storage, unacked, output, counters);
+        this.window = new Deduplication(settings.deduplication(), storage, output, counters);
         this.lease = new Lease(consumers);
         this.pause = new QueuePause(storage.states(), control, lease, output::report);
         this.backOffs = new BackOffs(storage.states(), control, this::backlog);

@@ -61,7 +61,7 @@ class ElasticTypeTest {
         assertThat(settings.deliveryLimit()).hasValue(Integer.MAX_VALUE);
         assertThat(settings.overflow()).isEqualTo(QueueSettings.Overflow.REJECT_PUBLISH);
         assertThat(settings.deduplication())
-                .isEqualTo(new DeduplicationSettings(300_000, new IdSource("x-deduplication-header"), true));
+                .isEqualTo(new DeduplicationSettings(300_000, new IdSource("x-deduplication-header")));
         assertThat(IgnoredSettings.of(queue)).isEmpty();
     }
 
@@ -139,7 +139,7 @@ class ElasticTypeTest {
                         new RetrySettings.Incidents(true, false, true, true, true)));
         assertThat(settings.deliveryLimit()).hasValue(50);
         assertThat(settings.deadLettersAtLeastOnce()).isFalse();
-        assertThat(settings.deduplication()).isEqualTo(new DeduplicationSettings(600_000, new IdSource("id"), false));
+        assertThat(settings.deduplication()).isEqualTo(new DeduplicationSettings(600_000, new IdSource("id")));
     }
 
     @Test

@@ -86,7 +86,6 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             random.nextBoolean());
     private final OnReject onReject = oneOf(List.of(OnReject.values()));
     private final boolean deduplicates = random.nextBoolean();
-    private final boolean sparesRetries = deduplicates && random.nextBoolean();
     private final ResendModel resends = new ResendModel();
 
     /** The model's ids of the workers' copies, by their marks. */
@@ -99,7 +98,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             .maxLength(maxLength)
             .retry(retry)
             .onReject(onReject)
-            .deduplicating(deduplicates ? 3_600_000 : 0, sparesRetries)
+            .deduplicating(deduplicates ? 3_600_000 : 0)
             .deliveryLimit(deliveryLimit);
     private final ElasticModel model = new ElasticModel(
             new ElasticSettings(
@@ -515,7 +514,7 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
                 : null;
         String mark =
                 copied == null ? null : CopyMark.of(copied, 1, rules.settings().deduplication());
-        int id = mark == null ? unmarkedId(number, isPersistent) : copyId(mark);
+        int id = mark == null ? number : copies.computeIfAbsent(mark, unknown -> -1 - copies.size());
         boolean isDuplicate = deduplicates && resends.isDuplicate(id, isPersistent);
         long next = queue.nextPosition();
         if (!isDuplicate) {
@@ -529,36 +528,14 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
             };
         }
         Message message = (isPersistent ? letter.persistent() : letter)
-                .id(mark == null ? "id" + number : copied.message().header().messageId())
+                .id(mark == null ? "id" + id : copied.message().header().messageId())
                 .message();
         queue.publish(mark == null ? message : message.with(message.header().with(CopyMark.HEADER, mark)), null, now);
         arrive();
         require(isDuplicate == (queue.nextPosition() == next), "10: wrong verdict on id", id);
         counts.add("duplicates", isDuplicate ? 1 : 0);
         counts.add(isDuplicate ? "repeated copies" : "copies", mark == null ? 0 : 1);
-        counts.add("possible retries", mark == null && id != number ? 1 : 0);
         afterCall("published id " + id);
-    }
-
-    private int copyId(String original) {
-        return copies.computeIfAbsent(original, unknown -> -1 - copies.size());
-    }
-
-    /** A repeated id may count as a copy of an unsettled delivery that has none yet. */
-    private int unmarkedId(int number, boolean isPersistent) {
-        if (!sparesRetries || !resends.isDuplicate(number, isPersistent)) {
-            return number;
-        }
-        return model.unsettled.stream()
-                .filter(held -> !held.holdsBucketOnly())
-                .map(Unsettled::delivery)
-                .filter(held -> ("id" + number).equals(held.message().header().messageId()))
-                .map(Delivery::position)
-                .sorted()
-                .map(position -> copyId(number + " at " + position))
-                .filter(copy -> !resends.isDuplicate(copy, isPersistent))
-                .findFirst()
-                .orElse(number);
     }
 
     private void arrive() {

@@ -114,7 +114,6 @@ class ElasticStoryTest {
                     "duplicates",
                     "copies",
                     "repeated copies",
-                    "possible retries",
                     "loads",
                     "gets",
                     "gets with tenants",

@@ -139,11 +139,7 @@ final class Rules {
     }
 
     Rules deduplicating(long windowMillis) {
-        return deduplicating(windowMillis, false);
-    }
-
-    Rules deduplicating(long windowMillis, boolean sparesRetries) {
-        deduplication = new DeduplicationSettings(windowMillis, IdSource.DEFAULT, sparesRetries);
+        deduplication = new DeduplicationSettings(windowMillis, IdSource.DEFAULT);
         return this;
     }
 

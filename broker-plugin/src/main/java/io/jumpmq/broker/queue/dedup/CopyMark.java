@@ -1,6 +1,5 @@
 package io.jumpmq.broker.queue.dedup;
 
-import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
@@ -29,11 +28,6 @@ public final class CopyMark {
         MessageId id =
                 settings.isEnabled() ? MessageId.ofOriginal(delivery.message().header(), settings.ids()) : null;
         return id == null ? null : prefix(id) + queueId + "." + delivery.position();
-    }
-
-    /** Marks a message that a worker may have built anew from the delivery at this position, whose id it states. */
-    static Message added(Message message, MessageId id, long position) {
-        return message.with(message.header().with(HEADER, prefix(id) + position));
     }
 
     /** Returns the id by which a queue knows an arriving message, given the id that the message states. */

@@ -4,7 +4,6 @@ import io.jumpmq.broker.message.Delay;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.backlog.QueueOutput;
 import io.jumpmq.broker.queue.backlog.QueueStorage;
-import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateSlot;
@@ -38,7 +37,6 @@ public final class Deduplication {
     private static final String TTL_HEADER = "x-cache-ttl";
 
     private final QueueStorage storage;
-    private final UnackedMessages unacked;
     private final QueueOutput output;
     private final QueueCounters counters;
     private final IdSet persistentIds = new IdSet();
@@ -48,9 +46,6 @@ public final class Deduplication {
     /** The publisher confirms of discarded duplicates, which wait until the original messages are safe. */
     private final ArrayDeque<PublishTicket> waiting = new ArrayDeque<>(0);
 
-    /** Exists from the arrival of a repeated id until the next sweep. */
-    private @Nullable UnsettledIds unsettled;
-
     private DeduplicationSettings settings;
     private long maxIds = IdSet.CHUNK_IDS;
     private long sweepAtMillis = NEVER;
@@ -59,14 +54,9 @@ public final class Deduplication {
     private long evictedMillis = Long.MIN_VALUE;
 
     public Deduplication(
-            DeduplicationSettings settings,
-            QueueStorage storage,
-            UnackedMessages unacked,
-            QueueOutput output,
-            QueueCounters counters) {
+            DeduplicationSettings settings, QueueStorage storage, QueueOutput output, QueueCounters counters) {
         this.settings = settings;
         this.storage = storage;
-        this.unacked = unacked;
         this.output = output;
         this.counters = counters;
         this.log = new IdLog(persistentIds, storage.states());
@@ -95,39 +85,10 @@ public final class Deduplication {
                 || (!storage.isPersistent(message) && transientIds.contains(id, start));
     }
 
-    /**
-     * Returns a message whose id the window {@link #knows} with a {@link CopyMark}, if it may be a retry that a worker has
-     * built anew; otherwise null. Nothing tells that from a publisher's second attempt, but such a worker still holds the
-     * delivery. The mark lets each stored message have one such copy.
-     */
-    public @Nullable Message asRetry(MessageId id, Message message, long nowMillis) {
-        if (!settings.sparesRetries() || Exemption.isGranted(message, settings.ids())) {
-            return null;
-        }
-        unsettled = unsettled == null ? UnsettledIds.open(unacked, settings.ids()) : unsettled;
-        // The id of a message that has a mark already is not one that a delivery states.
-        return unsettled
-                .positionsOf(id)
-                .map(position -> CopyMark.added(message, id, position))
-                .filter(copy -> !knows(CopyMark.qualify(id, copy.header()), copy, nowMillis))
-                .findFirst()
-                .orElse(null);
-    }
-
-    private void forgetUnsettled() {
-        if (unsettled != null) {
-            unsettled.close();
-            unsettled = null;
-        }
-    }
-
-    /** Whether the queue would discard a message. */
+    /** Whether {@link #discard} would discard a message. */
     public boolean isDuplicate(Message message, long nowMillis) {
         MessageId id = idOf(message);
-        return id != null
-                && knows(id, message, nowMillis)
-                && !Exemption.isGranted(message, settings.ids())
-                && asRetry(id, message, nowMillis) == null;
+        return id != null && knows(id, message, nowMillis) && !Exemption.isGranted(message, settings.ids());
     }
 
     /**
@@ -238,7 +199,6 @@ public final class Deduplication {
     }
 
     void sweep(long nowMillis) {
-        forgetUnsettled();
         expire(nowMillis);
         account();
         evict();
@@ -264,7 +224,6 @@ public final class Deduplication {
      */
     public void close(Consumer<PublishTicket> answer) {
         storage.beforeRemoval(position -> {});
-        forgetUnsettled();
         expire(NEVER);
         account();
         sweepAtMillis = NEVER;

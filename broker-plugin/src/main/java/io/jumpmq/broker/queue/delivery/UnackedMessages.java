@@ -53,15 +53,8 @@ public final class UnackedMessages {
 
     private final SharedBodies sharedBodies;
 
-    private @Nullable Consumer<QueueEntry> onAdd;
-
     public UnackedMessages(SharedBodies sharedBodies) {
         this.sharedBodies = sharedBodies;
-    }
-
-    /** Sets the one listener that gets each added entry, or removes it. */
-    public void onAdd(@Nullable Consumer<QueueEntry> listener) {
-        onAdd = listener;
     }
 
     public int count() {
@@ -128,9 +121,6 @@ public final class UnackedMessages {
         put(entry, lastAttempt, holder);
         count++;
         account(1, entry);
-        if (onAdd != null) {
-            onAdd.accept(entry);
-        }
         return lastAttempt;
     }
 
