@@ -253,6 +253,7 @@ public final class Broker {
             listeners.forEach(listener -> listener.applied(change));
             queues.abandoned().applied(change);
             queues.spread().applied(change);
+            queues.probes().applied(change);
             heap.applied(change);
             if (change instanceof Change.MemberRemoved) {
                 queues.placement().forgetDeparted();

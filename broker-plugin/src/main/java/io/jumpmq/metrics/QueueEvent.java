@@ -33,11 +33,11 @@ public sealed interface QueueEvent {
     /** The queue was deleted with this many paused keys. A ring in front of it now routes them to other queues. */
     record PausesDeleted(long keys) implements QueueEvent {}
 
-    /**
-     * During a ring wait, the queue holds back more messages than its length limit, and so withholds credit from
-     * publishers.
-     */
+    /** The queue holds back more messages than its length limit, during a ring wait for which the application has asked. */
     record GateFull() implements QueueEvent {}
+
+    /** The queue has ended its ring wait for {@code awaited}, because the waiting messages reached its TTL or length limit. */
+    record WaitReachedLimit(String exchange, String awaited) implements QueueEvent {}
 
     /**
      * An elastic queue's members have joined or left, or their weights have changed. To get the weights that users see,

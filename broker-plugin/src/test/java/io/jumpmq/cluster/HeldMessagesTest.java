@@ -173,20 +173,19 @@ class HeldMessagesTest extends SimulatedRing {
     }
 
     @Test
-    void aQueueThatFillsDuringARingWaitBlocksPublishersUntilTheWaitEnds() throws IOException {
+    void aQueueThatFillsDuringARingWaitBlocksNoPublisher() throws IOException {
         startWait(Map.of(), Map.of("x-max-length", 3));
         RingClient consumer = connect().consume("b", 0);
-        int published = 0;
-        for (; published < 100 && !publisher.mustWait(); published++) {
+        for (int published = 0; published < 100; published++) {
             publish("x".repeat(100_000));
+            assertThat(publisher.mustWait()).isFalse();
         }
-        run(1_000);
-        assertThat(publisher.mustWait()).isTrue();
+        assertThat(consumer.held()).isEmpty();
 
         endWait(Event.NOTHING);
 
-        assertThat(publisher.mustWait()).isFalse();
         run(1_000);
-        assertThat(consumer.held()).hasSize(published);
+        assertThat(consumer.held()).hasSize(100);
+        assertThat(consumer.redelivered).isEmpty();
     }
 }

@@ -147,6 +147,9 @@ class OrderedRingTest extends SimulatedRing {
         start(Map.of());
         moveTo("b");
         ack(consume("a"), "old");
+        RingClient consumer = consume("b");
+        publish("first");
+        ack(consumer, "first");
         Change loss =
                 new Change.QueueEpochRaised(VHOST, "b", node.vhost().queue("b").id(), 0);
         node.broker().commands().loop().run(() -> node.broker().catalog().apply(loss));
@@ -160,6 +163,6 @@ class OrderedRingTest extends SimulatedRing {
         assertThat(clients.get(1).mustWait()).isFalse();
         run(3_000);
         assertThat(publisher.mustWait()).isFalse();
-        ack(consume("b"), "new");
+        ack(consumer, "new");
     }
 }

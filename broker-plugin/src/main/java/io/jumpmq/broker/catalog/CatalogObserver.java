@@ -22,8 +22,8 @@ public interface CatalogObserver {
 
     /**
      * An ordered ring has moved keys to or from a queue, which raises its {@linkplain QueueRecord#epoch queue epoch}.
-     * It is also called when the queue's {@link Retirement} has changed, or the oldest {@link RingWait} that held the
-     * queue back has ended.
+     * It is also called when the queue's {@link Retirement} has changed, or a {@link RingWait} that held some of the
+     * queue's keys back has ended.
      */
     default void queueRingWaitsChanged(QueueRecord queue) {}
 

@@ -300,6 +300,12 @@ public final class QueueRecord implements Destination {
         return site().node();
     }
 
+    /** Whether the queue has had no other leader than the one that its declaration started in this run of this node. */
+    public boolean hasFirstLeaderOn(Incarnation node) {
+        ReplicaSet set = replicas();
+        return declared.home().equals(node) && site().id() == id() && (set == null || set.epoch() == 1);
+    }
+
     /** Whether only one connection may use it. */
     public boolean isExclusive() {
         return declared.owner() != null;

@@ -31,7 +31,7 @@ public record RingOrdering(boolean isRequested, OptionalLong explicitTimeoutMill
 
     /** Whether the application has asked for the order of this queue's keys, by a setting of the ring or of the queue. */
     public boolean isRequestedFor(QueueRecord queue) {
-        return isRequested || queue.isElastic() || queue.settings().singleActiveConsumer();
+        return isRequested || queue.isElastic() || queue.hasSingleActiveConsumer();
     }
 
     /** How long a {@link RingWait} that can time out may make no progress; 0 for no limit. */

@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * A ring wait: a queue has lost keys in a change of an ordered ring, and has yet to settle its messages from before
- * that change. Until then, the queues that gained those keys deliver no message from after the change.
+ * that change. Until then, the queues that gained those keys deliver none of their newer messages.
  *
  * @param ringEpoch the ring's epoch after the change, for display to operators; {@value #RING_DELETED} once the ring is
  *     deleted, because a new ring of the same name counts its epochs anew

@@ -176,8 +176,7 @@ public final class RingWaits {
     }
 
     /**
-     * Ends a queue's waits in a range of epochs. Returns the ids of the waiting queues that may now deliver more
-     * messages.
+     * Ends a queue's waits in a range of epochs. Returns the ids of the queues that have waited.
      */
     Set<Long> end(long queueId, long firstEpoch, long lastEpoch) {
         Set<Long> released = new LinkedHashSet<>();
@@ -189,9 +188,7 @@ public final class RingWaits {
                 followingTimeout.remove(ringWait);
                 for (long id : ringWait.gaining()) {
                     remove(byGaining, id, ringWait);
-                    if (firstAwaitedBy(id) > ringWait.epoch()) {
-                        released.add(id);
-                    }
+                    released.add(id);
                 }
             }
         }

@@ -7,7 +7,6 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.log.MessageLog;
 import io.jumpmq.broker.runtime.QueueContext;
-import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayDeque;
 
 /**
@@ -18,7 +17,6 @@ import java.util.ArrayDeque;
  * <li>until the queue's earlier writes are safe, if the store or a follower is behind;
  * <li>until a resource alarm ends, unless the queue is empty. An empty queue may be a dead-letter queue, whose
  *     consumers must get the dead letters for the alarm to end;
- * <li>while the queue's gate holds back more messages than its length limit allows;
  * <li>while the queue is being drained from a ring, and publishers fill it too fast for its backlog to shrink;
  * <li>until fast consumers have caught up, but only briefly, so that a queue still absorbs a burst.
  * </ul>
@@ -53,7 +51,6 @@ final class CreditGrants {
     private final ConsumerLag lag = new ConsumerLag();
     private final Signal.Watch alarmWatch;
     private final ArrayDeque<Request> waiting = new ArrayDeque<>(0);
-    private boolean isGateFull;
     private boolean isThrottled;
 
     CreditGrants(LeaderContext leader, MessageQueue core, MessageLog log) {
@@ -106,12 +103,6 @@ final class CreditGrants {
      */
     void update() {
         lag.sample(core, loop.nowMillis());
-        if (core.gate().isFull() != isGateFull) {
-            isGateFull = !isGateFull;
-            if (isGateFull) {
-                context.queues().report(queue, new QueueEvent.GateFull());
-            }
-        }
         grantDue();
     }
 
@@ -136,15 +127,7 @@ final class CreditGrants {
             alarmWatch.start();
             return false;
         }
-        return !isGateFull && !isThrottled;
-    }
-
-    /**
-     * Whether grants are withheld because the queue's gate holds back more messages than its length limit allows. Any
-     * thread may call it, and the result may be slightly stale.
-     */
-    boolean isGateFull() {
-        return isGateFull;
+        return !isThrottled;
     }
 
     /** Whether this node or an in-sync follower has a resource alarm. Any thread may call it. */

@@ -73,6 +73,7 @@ final class LocalPublishes {
         if (!mailbox.tryBegin()) {
             mailbox.run(() -> publish(message), this::drop, message.footprint());
         } else if (deletion.isOpen()) {
+            gate.prepareForMessage();
             core.publish(message, null, loop.nowMillis());
             mailbox.worked();
         } else {

@@ -20,9 +20,11 @@ import io.jumpmq.broker.queue.port.DeleteResult;
 import io.jumpmq.broker.queue.port.DeleteResult.Status;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.runtime.QueueContext;
+import io.jumpmq.broker.runtime.RingWaitTimeouts;
 import io.jumpmq.metrics.QueueEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Deletes a local queue on request, by {@code x-expires} or by auto-delete. The queue decides, because only its loop
@@ -275,10 +277,15 @@ final class QueueDeletion {
     private void submit(Command deletion, String user, Receiver<Outcome> then) {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         boolean hasDeliveries = core.unacknowledged() > 0;
+        boolean hasOwnOrder = RingWaitWatch.hasOrderOfItsOwn(core);
         List<RingWait> awaited = vhost == null ? List.of() : vhost.ringWaits().awaitedOf(queue.id());
         context.commands().submit(ownerLoop, deletion, user, !user.isEmpty(), outcome -> {
-            if (hasDeliveries && !outcome.changes().isEmpty()) {
-                recordLostOrder(awaited, outcome.changes());
+            if (vhost != null && hasDeliveries && !outcome.changes().isEmpty()) {
+                recordLostOrder(
+                        awaited,
+                        outcome.changes(),
+                        ringWait -> hasOwnOrder
+                                || RingWaitTimeouts.orderingOf(vhost, ringWait).isRequestedFor(queue));
             }
             then.receive(outcome);
         });
@@ -288,7 +295,7 @@ final class QueueDeletion {
      * Reports and records that ordering was lost: the deletion has moved the queue's keys to other queues of its
      * ordered rings while consumers still hold its deliveries.
      */
-    private void recordLostOrder(List<RingWait> awaited, List<Change> deletion) {
+    private void recordLostOrder(List<RingWait> awaited, List<Change> deletion, Predicate<RingWait> hasOrderToKeep) {
         List<RingWait> ringWaits = new ArrayList<>(awaited);
         for (Change change : deletion) {
             if (change instanceof Change.WaitBegun begun
@@ -297,6 +304,7 @@ final class QueueDeletion {
                 ringWaits.add(begun.ringWait());
             }
         }
+        ringWaits.removeIf(hasOrderToKeep.negate());
         ringWaits.stream()
                 .map(RingWait::exchange)
                 .distinct()

@@ -1,57 +1,93 @@
 package io.jumpmq.broker.leader;
 
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.loop.Loop;
+import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
+import io.jumpmq.broker.queue.backlog.Backlog;
 import io.jumpmq.broker.queue.backlog.Gate;
+import io.jumpmq.broker.queue.backlog.KeyWait;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.port.RouteVersion;
 import io.jumpmq.broker.runtime.QueueContext;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a queue's messages in order while an ordered ring moves keys to or from it. The catalog raises the queue's
  * epoch with each such change. This class records the position at which each epoch begins (its {@linkplain Barriers
- * barrier}), refuses publishes that were routed in older epochs, and keeps the queue's gate at the first barrier with
- * an unfinished {@link RingWait}. It runs on the queue's loop. Reasons: {@code docs/decisions/0021-ordered-rings.md}.
+ * barrier}), refuses publishes that were routed in older epochs, and tells the queue's gate of each unfinished {@link
+ * RingWait}. It runs on the queue's loop. Reasons: {@code docs/decisions/0021-ordered-rings.md}.
  */
 final class RingGate {
+    private static final long POLL_MILLIS = 100;
+
+    /** While the queue knows a newer epoch than the catalog, all its newer messages wait, so it polls this often. */
+    private static final long CATCH_UP_MILLIS = 5;
+
+    private final LeaderContext leader;
     private final QueueContext context;
     private final QueueRecord queue;
-    private final Loop loop;
-    private final QueueMailbox mailbox;
     private final MessageQueue core;
     private final SafetyWaits safety;
     private final Barriers barriers = new Barriers();
     private final Gate gate;
 
-    /** Whether the gate has moved since it was last stored in the log. */
-    private boolean hasMoved;
+    /** The last epoch that both the catalog and the barriers had when the gate was last moved. */
+    private long followedEpoch;
+
+    /** Where the gate holds back all messages, because the catalog does not know their epoch. */
+    private long unknownFrom = Backlog.NO_GATE;
+
+    /**
+     * Whether the queue's epoch gets its barrier only before the next message. A queue that loses no keys needs none
+     * until then, so the idle queues of a ring write nothing when another leaves.
+     */
+    private boolean isBarrierDue;
+
+    private Timer timer = Timer.NONE;
+
+    // Null until the queue has its first barrier.
+    private @Nullable AwaitedQueues awaited;
+    private volatile @Nullable RingWaitLimits limits;
 
     /** Ends the ring waits of other queues that wait for this one; null until the queue has its first barrier. */
     private volatile @Nullable RingWaitWatch watch;
 
     RingGate(LeaderContext leader, MessageQueue core, SafetyWaits safety) {
+        this.leader = leader;
         this.context = leader.node();
         this.queue = leader.queue();
-        this.loop = leader.loop();
-        this.mailbox = leader.mailbox();
         this.core = core;
         this.safety = safety;
         this.gate = core.gate();
+        if (queue.hasFirstLeaderOn(context.incarnation())) {
+            core.clients().noteFirstLeader();
+        }
     }
 
     /** Restores the barriers and the gate from the log, before the queue delivers anything. */
     void start() {
         barriers.restore(core.states().get(StateSlot.BARRIERS));
-        byte[] stored = core.states().get(StateSlot.GATE);
-        gate.restore(stored, barriers.positionOf(firstClosedEpoch()), loop.nowMillis());
-        hasMoved = stored.length == 0 ? gate.isClosed() : !Arrays.equals(stored, gate.encode());
-        mailbox.run(this::follow);
+        VirtualHost vhost = vhost();
+        if (vhost != null && barriers.lastEpoch() > 0) {
+            moveGate(vhost);
+        }
+        gate.restore(core.states().get(StateSlot.GATE), leader.loop().nowMillis());
+        leader.mailbox().run(this::follow);
+    }
+
+    /** Call it before the queue gets a message that has no route. */
+    void prepareForMessage() {
+        if (isBarrierDue) {
+            addBarrier(queue.epoch());
+            follow();
+        }
     }
 
     /**
@@ -59,6 +95,7 @@ final class RingGate {
      * its route has a newer epoch than the queue knows, a barrier is added for that epoch.
      */
     boolean refuses(RouteVersion route) {
+        prepareForMessage();
         if (route.epoch() != RouteVersion.CURRENT && route.epoch() > barriers.lastEpoch()) {
             addBarrier(route.epoch());
             follow();
@@ -69,63 +106,109 @@ final class RingGate {
     /** Updates the barriers and the gate from the catalog. */
     void follow() {
         long known = queue.epoch();
-        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
-        if (vhost == null || queue.isDeleted() || Math.max(known, barriers.lastEpoch()) == 0) {
+        VirtualHost vhost = vhost();
+        if (vhost == null || queue.isDeleted()) {
             return;
-        } else if (known > barriers.lastEpoch()) {
+        }
+        RingWaits ringWaits = vhost.ringWaits();
+        isBarrierDue = known > barriers.lastEpoch();
+        if (isBarrierDue
+                && (ringWaits.firstOf(queue.id()) != null || vhost.retirements().of(queue) != null)) {
             addBarrier(known);
         }
-        moveGate();
-        long awaited = vhost.ringWaits().firstAwaitedBy(queue.id());
-        assert gate.position() <= barriers.positionOf(awaited) : "the gate has passed the awaited epoch " + awaited;
-        if (awaited != Long.MAX_VALUE) {
-            context.queues().probes().watch(loop, queue);
+        if (!ringWaits.awaitedBy(queue.id()).isEmpty()) {
+            context.queues().probes().watch(leader.loop(), queue);
         }
+        if (barriers.lastEpoch() == 0) {
+            return;
+        }
+        boolean hasReleased = moveGate(vhost);
+        saveGate();
+        if (hasReleased) {
+            core.tick(leader.loop().nowMillis());
+        }
+        checkLimits(vhost);
         RingWaitWatch started = watch;
         if (started == null) {
-            started =
-                    new RingWaitWatch(new LeaderContext(context, queue, loop, mailbox), vhost, core, safety, barriers);
+            started = new RingWaitWatch(leader, vhost, core, safety, barriers);
             watch = started;
         }
         started.restart();
     }
 
     private void addBarrier(long epoch) {
-        long firstClosed = firstClosedEpoch();
-        RingWait first = ringWaits().firstOf(queue.id());
-        barriers.removeBefore(first == null ? firstClosed : Math.min(firstClosed, first.epoch()));
+        isBarrierDue = false;
+        VirtualHost vhost = vhost();
+        if (vhost == null || epoch <= barriers.lastEpoch()) {
+            return;
+        }
+        long unknown = queue.epoch() + 1; // The catalog may yet learn of waits from this epoch on.
+        RingWait first = vhost.ringWaits().firstOf(queue.id());
+        long needed = Math.min(unknown, vhost.ringWaits().firstAwaitedBy(queue.id()));
+        barriers.removeBefore(first == null ? needed : Math.min(needed, first.epoch()));
         barriers.add(epoch, core.nextPosition());
         core.states().save(StateSlot.BARRIERS, barriers.encode());
-    }
-
-    private void moveGate() {
-        long before = gate.position();
-        long next = barriers.positionOf(firstClosedEpoch());
-        if (next != before) {
-            gate.moveTo(next, core.oldestPosition(), loop.nowMillis());
-            hasMoved = true;
-        }
-        if (hasMoved) {
-            hasMoved = false;
-            core.states().save(StateSlot.GATE, gate.encode());
-        }
-        if (next > before) {
-            core.tick(loop.nowMillis());
+        if (context.commands().catalog().cluster().has(CatalogFeature.DEFAULT_ORDER)) {
+            core.clients().save(); // A leader of an earlier release would leave the record when a consumer comes.
         }
     }
 
-    /**
-     * The first epoch whose messages the gate must hold back. That includes any epoch that this node's catalog does not
-     * know yet, since it may have ring waits too.
-     */
-    private long firstClosedEpoch() {
-        long unknown = queue.epoch() + 1;
-        return Math.min(unknown, ringWaits().firstAwaitedBy(queue.id()));
+    /** Returns whether the gate may have released messages. */
+    private boolean moveGate(VirtualHost vhost) {
+        if (awaited == null) {
+            awaited = new AwaitedQueues(queue);
+            limits = new RingWaitLimits(leader, gate, awaited);
+        }
+        followedEpoch = Math.min(queue.epoch(), barriers.lastEpoch());
+        List<KeyWait> ended = awaited.follow(vhost, barriers, followedEpoch);
+        gate.await(awaited, awaited.firstBarrier());
+        long before = unknownFrom;
+        unknownFrom = barriers.positionOf(followedEpoch + 1);
+        long now = leader.loop().nowMillis();
+        if (unknownFrom != before) {
+            gate.moveTo(unknownFrom, core.oldestPosition(), now);
+        }
+        if (!ended.isEmpty()) {
+            gate.release(ended, core.oldestPosition(), now);
+        }
+        return unknownFrom > before || !ended.isEmpty();
     }
 
-    private RingWaits ringWaits() {
-        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
-        return vhost == null ? new RingWaits() : vhost.ringWaits();
+    private void saveGate() {
+        byte[] stored = core.states().get(StateSlot.GATE);
+        byte[] current = gate.encode();
+        if (stored.length == 0 ? gate.isClosed() : !Arrays.equals(stored, current)) {
+            core.states().save(StateSlot.GATE, current);
+        }
+    }
+
+    private void checkLimits(VirtualHost vhost) {
+        Objects.requireNonNull(limits).check(vhost);
+        timer.cancel();
+        if (gate.isClosed()) {
+            boolean isBehind =
+                    unknownFrom != Backlog.NO_GATE && !context.commands().isCutOff();
+            timer = leader.mailbox().schedule(() -> poll(vhost), isBehind ? CATCH_UP_MILLIS : POLL_MILLIS);
+        }
+    }
+
+    /** A queue that only loses keys is told of a change with a delay, for which its other keys must not wait. */
+    private void poll(VirtualHost vhost) {
+        if (followedEpoch != Math.min(queue.epoch(), barriers.lastEpoch())) {
+            follow();
+        } else if (!queue.isDeleted()) {
+            checkLimits(vhost);
+        }
+    }
+
+    private @Nullable VirtualHost vhost() {
+        return context.commands().catalog().vhost(queue.vhost());
+    }
+
+    /** See {@link QueueLeader#isGateFull}. Any thread. */
+    boolean isFull() {
+        RingWaitLimits started = limits;
+        return started != null && started.isFull();
     }
 
     /** The position at which an epoch begins; see {@link Barriers#positionOf}. */

@@ -4,10 +4,9 @@ import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingKey;
+import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
-import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
-import io.jumpmq.broker.exchange.RingHistory;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
@@ -20,8 +19,8 @@ import java.util.Set;
 
 /**
  * Runs on a queue from which an ordered ring has moved keys. The keys' new queues wait for this one (a {@link
- * RingWait}). This class ends those waits when this queue's older messages are settled, or when none has been settled
- * for too long. It polls, so that settlements cost nothing extra, and does so only while a wait can make progress. It
+ * RingWait}). This class ends those waits when this queue's older messages are settled, when it has no order to keep,
+ * or when it has made no progress for too long. It polls, so that settlements cost nothing extra, and does so only while a wait can make progress. It
  * runs on the loop of the queue's leader.
  *
  * <p>An <i>epoch</i> here is the sequence number of a ring change that moved keys to or from this queue. The queue's
@@ -45,6 +44,7 @@ final class RingWaitWatch {
     private final SafetyWaits safety;
     private final Barriers barriers;
     private final RingWaitTimeouts timeouts;
+    private final RingWaitStall stall;
     private volatile Remainder remainder;
 
     // When restart() was last called, and when a wait last made progress. Both are read from RingWaitTimeouts.clock().
@@ -73,6 +73,7 @@ final class RingWaitWatch {
         this.safety = safety;
         this.barriers = barriers;
         this.timeouts = new RingWaitTimeouts(context, loop);
+        this.stall = new RingWaitStall(loop, core);
         this.remainder = core.remainder();
     }
 
@@ -100,13 +101,14 @@ final class RingWaitWatch {
         if (queue.isDeleted()) {
             return;
         }
+        long before = timeouts.clock();
         timeouts.advance(isPolling);
         long sinceRestart = timeouts.clock() - restartedAt;
         boolean isAhead = barriers.lastEpoch() > queue.epoch();
         if (isAhead && sinceRestart >= CATALOG_LAG_MILLIS) {
             propose(new Command.RaiseQueueEpoch(queue.vhost(), queue.name(), queue.id(), barriers.lastEpoch()));
         }
-        isPolling = watchRingWaits() || isAhead;
+        isPolling = watchRingWaits(timeouts.clock() - before) || isAhead;
         if (isPolling) {
             long delay =
                     context.commands().isCutOff() ? MAX_POLL_MILLIS : Math.min(1 + sinceRestart / 8, MAX_POLL_MILLIS);
@@ -118,28 +120,32 @@ final class RingWaitWatch {
      * Ends the waits that are settled or overdue. Returns whether a wait can make progress before the next call of
      * {@link #restart}.
      */
-    private boolean watchRingWaits() {
+    private boolean watchRingWaits(long elapsedMillis) {
         long oldestRemoved = core.takeOldestRemoved();
         long known = Math.min(queue.epoch(), barriers.lastEpoch());
         RingWait first = vhost.ringWaits().firstOf(queue.id());
         if (first == null || first.epoch() > known) {
             startTimeout(Obstacle.STALLED);
+            stall.reset();
             return false;
         }
         remainder = core.remainder();
-        long settled = Math.min(known, lastSettledEpoch());
+        long settled = Math.min(known, Math.max(lastEpochWithoutOrder(), lastSettledEpoch()));
         if (settled >= first.epoch()) {
             awaitSafety(settled);
         }
         long awaited = vhost.ringWaits().firstAwaitedBy(queue.id());
         if (awaited < first.epoch() && awaited <= settled) {
             startTimeout(Obstacle.NOT_STARTED);
+            stall.reset();
             return false;
-        } else if (oldestRemoved < barriers.positionOf(first.epoch())) {
+        }
+        boolean hasLostOlder = oldestRemoved < barriers.positionOf(first.epoch());
+        if (hasLostOlder) {
             startTimeout(Obstacle.STALLED);
         }
         if (first.epoch() > safeEpoch) {
-            checkTimeout(first);
+            checkTimeout(first, hasLostOlder, elapsedMillis);
             return true;
         }
         startTimeout(obstacle);
@@ -154,16 +160,27 @@ final class RingWaitWatch {
      * Ends a wait if it is overdue. A retirement lets the consumers of other queues settle this queue's messages, so
      * the timeout starts again with it, and leaves {@code x-retire-after} the time to begin one.
      */
-    private void checkTimeout(RingWait first) {
+    private void checkTimeout(RingWait first, boolean hasLostOlder, long elapsedMillis) {
         boolean isRetiring = vhost.retirements().of(queue) != null;
         if ((isRetiring && !wasRetiring) || context.queues().abandoned().awaitsConsumers(queue)) {
+            stall.restart();
             startTimeout(Obstacle.STALLED);
         }
         wasRetiring = isRetiring;
         ExchangeRecord ring = vhost.exchange(first.exchange());
         boolean mayRetire = !isRetiring && core.figures().consumers() == 0;
         long extension = ring != null && mayRetire ? AbandonedQueues.delayMillis(ring) : 0;
-        timeouts.check(vhost, queue, first, obstacle, progressAt + extension);
+        RingOrdering ordering = RingWaitTimeouts.orderingOf(vhost, first);
+        if (ordering.explicitTimeoutMillis().isPresent()) {
+            timeouts.check(vhost, queue, first, obstacle, millisWithoutProgress() - extension, Long.MAX_VALUE);
+            return;
+        }
+        long barrier = barriers.positionOf(first.epoch());
+        stall.measure(vhost, first, barrier, ordering.isRequestedFor(queue), hasLostOlder, elapsedMillis);
+        // If only messages that are put off hold this wait, a later one may still be making progress.
+        long firstDue = core.unfinished().firstDuePosition();
+        long lastEpoch = firstDue < barrier ? Long.MAX_VALUE : barriers.lastEpochUpTo(firstDue);
+        timeouts.check(vhost, queue, first, obstacle, stall.millis() - extension, lastEpoch);
     }
 
     private void startTimeout(Obstacle expected) {
@@ -171,49 +188,53 @@ final class RingWaitWatch {
         obstacle = expected;
     }
 
-    /**
-     * The last epoch before whose barrier all messages are settled. Messages of parked keys are disregarded if the ring
-     * change does not move those keys.
-     */
-    private long lastSettledEpoch() {
-        long epoch = barriers.lastEpochUpTo(remainder.oldest());
-        assert epoch <= drainedEpoch || !core.gate().hasReadyBefore(barriers.positionOf(epoch))
-                : "a ready message precedes the barrier of the drained epoch " + epoch;
-        return epoch < barriers.lastEpoch() && queue.isElastic() ? passParkedKeys(epoch) : epoch;
+    /** The last epoch up to which no wait has an order to keep; 0 if the oldest one has. */
+    private long lastEpochWithoutOrder() {
+        return hasOrderOfItsOwn(core)
+                ? 0
+                : vhost.ringWaits().ofQueue(queue.id()).stream()
+                        .takeWhile(ringWait ->
+                                !RingWaitTimeouts.orderingOf(vhost, ringWait).isRequestedFor(queue))
+                        .mapToLong(RingWait::epoch)
+                        .reduce(0, Math::max);
+    }
+
+    /** Whether a queue's keys may be in order although nobody has asked for that: it has one consumer, or has had some. */
+    static boolean hasOrderOfItsOwn(MessageQueue core) {
+        return core.figures().consumers() <= 1 && !core.clients().hasNeverHadConsumer();
     }
 
     /**
-     * Returns the last epoch before whose barrier all messages are settled, disregarding the messages of parked keys. A
-     * parked key keeps a wait from ending only if that wait's ring change moves the key.
+     * The last epoch before whose barrier all messages are settled. A message that is unsettled or parked is disregarded if
+     * the ring change does not move its key. The keys of the other ready messages are not known.
      */
-    private long passParkedKeys(long settled) {
-        long limit = barriers.lastEpochUpTo(core.keys().oldestUnparkedPosition());
+    private long lastSettledEpoch() {
+        long settled = barriers.lastEpochUpTo(remainder.oldest());
+        assert settled <= drainedEpoch || !core.gate().hasReadyBefore(barriers.positionOf(settled))
+                : "a ready message precedes the barrier of the drained epoch " + settled;
+        // The messages that this queue's own gate has set aside must not be taken for parked ones.
+        long limit = barriers.lastEpochUpTo(
+                Math.min(core.unfinished().firstReadyPosition(), core.gate().position()));
         for (RingWait ringWait : vhost.ringWaits().ofQueue(queue.id())) {
             if (ringWait.epoch() > limit) {
                 break;
-            } else if (ringWait.epoch() > Math.max(settled, drainedEpoch) && mayMoveParkedKey(ringWait)) {
+            } else if (ringWait.epoch() > Math.max(settled, drainedEpoch) && mayMoveHeldKey(ringWait)) {
                 return ringWait.epoch() - 1;
             }
         }
         return Math.max(settled, limit);
     }
 
-    /**
-     * Whether a wait's ring change may have moved a parked key that has messages before the wait's barrier. It is also
-     * true if the change is no longer in the ring's history, so that this cannot be checked.
-     */
-    private boolean mayMoveParkedKey(RingWait ringWait) {
-        ExchangeRecord exchange = vhost.exchange(ringWait.exchange());
-        if (exchange == null || !(exchange.router() instanceof ConsistentHashRouter ring)) {
-            return true;
-        }
-        return ring.history().stream()
-                .map(RingHistory.Entry::change)
-                .filter(change -> change.after().epoch() == ringWait.ringEpoch())
-                .noneMatch(change -> core.keys()
-                        .parkedBefore(barriers.positionOf(ringWait.epoch()))
-                        .allMatch(key ->
-                                RingKey.of(ring, queue, Set.of(queue), key).staysOrReturns(change)));
+    /** Whether a wait's ring change may have moved the key of an unsettled or parked message from before its barrier. */
+    private boolean mayMoveHeldKey(RingWait ringWait) {
+        KeyMove move = KeyMove.of(vhost, ringWait);
+        long barrier = barriers.positionOf(ringWait.epoch());
+        return move == null
+                || core.unfinished().hasHeldBefore(barrier, message -> move.leaves(message, queue.name()))
+                || !core.keys()
+                        .parkedBefore(barrier)
+                        .allMatch(key -> RingKey.of(move.ring(), queue, Set.of(queue), key)
+                                .staysOrReturns(move.change()));
     }
 
     /**

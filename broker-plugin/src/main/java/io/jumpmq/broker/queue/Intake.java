@@ -82,7 +82,7 @@ final class Intake {
         }
         QueueConsumer consumer = deliveries.passThrough(entry, nowMillis);
         if (consumer != null) {
-            assert !gate.isClosed() : "a new message passes the gate at " + gate.position();
+            assert !gate.holds(entry) : "a new message passes the gate at " + gate.position();
             if (consumer.noAck() && id == null) {
                 PublishTicket.accept(ticket); // The message is consumed at once, so it need not be stored.
             } else {
@@ -91,7 +91,7 @@ final class Intake {
             deliveries.deliver(consumer, entry, nowMillis);
         } else if (id == null
                 && feed.limits().forbidWaiting()
-                && !gate.isClosed()
+                && !gate.holds(entry)
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
             // With a TTL of 0 and no consumer ready, the message expires at once, so it need not be stored.
@@ -135,7 +135,7 @@ final class Intake {
     private boolean wouldOverflow(QueueSettings settings, Message message, boolean isMoved) {
         long dead = settings.deadLettersAtLeastOnce() ? 1 : 0;
         return gate.requiresRefusal(
-                dead * deadLetters.count() + 1, dead * deadLetters.bytes() + message.bodyBytes(), isMoved);
+                message, dead * deadLetters.count() + 1, dead * deadLetters.bytes() + message.bodyBytes(), isMoved);
     }
 
     private void refuse(QueueSettings settings, Message message, @Nullable PublishTicket ticket, long nowMillis) {

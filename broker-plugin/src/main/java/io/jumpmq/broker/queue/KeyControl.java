@@ -341,15 +341,6 @@ public final class KeyControl {
                         .map(id -> Objects.requireNonNull(retries.key(id)).key());
     }
 
-    /**
-     * A lower bound for the positions of the ready and unsettled messages of keys that are not parked; {@link
-     * Long#MAX_VALUE} if there are none.
-     */
-    public long oldestUnparkedPosition() {
-        long oldestReady = elastic == null ? ready.firstPosition() : elastic.firstUnparkedPosition();
-        return unacked.entries().mapToLong(QueueEntry::position).reduce(oldestReady, Math::min);
-    }
-
     // Listings for operators.
 
     /** Any thread may call it. */

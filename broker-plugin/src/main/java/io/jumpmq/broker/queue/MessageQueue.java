@@ -68,6 +68,7 @@ public final class MessageQueue {
     private final QueueLifecycle lifecycle;
     private final OldestMessage oldest;
     private final OneTimeShovels shovels = new OneTimeShovels(this);
+    private final ClientActivity clients;
 
     // A change of the key or tenant replaces these.
     private volatile QueueParts parts;
@@ -88,6 +89,7 @@ public final class MessageQueue {
         this.lease = assembly.parts().lease();
         this.lifecycle = new QueueLifecycle(name, settings, assembly);
         this.oldest = new OldestMessage(name);
+        this.clients = new ClientActivity(assembly);
         takeParts();
     }
 
@@ -169,7 +171,15 @@ public final class MessageQueue {
 
     // Delivering and settling.
 
-    /** The gate, which holds back the queue's newer messages during a ring wait. */
+    public UnfinishedMessages unfinished() {
+        return new UnfinishedMessages(parts);
+    }
+
+    public ClientActivity clients() {
+        return clients;
+    }
+
+    /** The gate, which holds back the newer messages of moved keys during a ring wait. */
     public Gate gate() {
         return parts.gate();
     }
@@ -192,6 +202,7 @@ public final class MessageQueue {
 
     private @Nullable Delivery fetch(Recipient asking, boolean noAck, long nowMillis) {
         lease.fetched(nowMillis);
+        clients.polled(nowMillis);
         Delivery delivery = deliveries.get(asking, noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         deliveries.noteBacklog(nowMillis);
@@ -254,12 +265,14 @@ public final class MessageQueue {
     public void reviewConsumers(long nowMillis) {
         deliveries.noteBacklog(nowMillis); // Covers purges, which are not given the time and so cannot call this.
         oldest.review(parts, settings());
+        clients.sample(nowMillis);
         parts.overdue().review(nowMillis);
         statistics().reviewConsumers(nowMillis);
     }
 
     /** Measures a plain queue's status on its ring, or ends that if the ring is null. It is called periodically. */
     public void reviewOnRing(@Nullable FeedingRing ring, long nowMillis) {
+        clients.sample(nowMillis);
         statistics().reviewOnRing(parts, ring, nowMillis);
     }
 
@@ -401,6 +414,7 @@ public final class MessageQueue {
         if (outcome == ConsumeOutcome.ACCEPTED) {
             if (consumers.count() == 0) {
                 parts.retries().firstConsumerAdded(nowMillis);
+                clients.subscribing(nowMillis);
             }
             consumers.add(consumer);
             shovels.joined(consumer);
@@ -715,6 +729,11 @@ public final class MessageQueue {
 
     public QueueStat stat() {
         return statistics().stat(nextPosition());
+    }
+
+    /** As {@link #stat()}, with the time for which clients have served the queue. */
+    public QueueStat stat(long nowMillis) {
+        return stat().withServedMillis(clients.servedMillis(nowMillis));
     }
 
     @Override

@@ -202,7 +202,7 @@ final class QueueAssembly {
 
         @Override
         public boolean isGated(long position) {
-            return gate.holds(position);
+            return position >= gate.position();
         }
 
         @Override

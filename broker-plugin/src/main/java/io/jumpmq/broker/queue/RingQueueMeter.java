@@ -233,8 +233,13 @@ final class RingQueueMeter {
     private Age age(long position, long nowMillis) {
         return position == Long.MAX_VALUE
                 ? Age.NONE
-                : new Age(
-                        arrivals.ageMillis(position, nowMillis), parts.retries().isRecovered(position));
+                : new Age(ageMillis(position, nowMillis), parts.retries().isRecovered(position));
+    }
+
+    /** The time for which a message has waited for its key's old queue does not count. */
+    private long ageMillis(long position, long nowMillis) {
+        long arrivedMillis = nowMillis - arrivals.ageMillis(position, nowMillis);
+        return nowMillis - Math.max(arrivedMillis, parts.gate().releasedAtMillis(position));
     }
 
     private Obstacle obstacle(long position, long nowMillis) {

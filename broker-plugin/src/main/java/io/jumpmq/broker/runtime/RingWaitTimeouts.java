@@ -22,7 +22,8 @@ import java.util.function.Consumer;
  * <p>Waits form a chain when an awaited queue is itself waiting for another. A chain does not take one full timeout per
  * link. The first timeout ends only the waits for the stuck queue, so that the healthy queues that waited for it can
  * still keep order. Each of those queues then gets a quarter of the timeout to settle its first message. If one of them
- * times out too, all remaining waits of the chain end at once.
+ * times out too, all remaining waits of the chain end at once. That does not apply to a queue whose order the application
+ * has asked for without setting a timeout.
  */
 public final class RingWaitTimeouts {
     /**
@@ -68,27 +69,43 @@ public final class RingWaitTimeouts {
     }
 
     /**
-     * The timeout of a wait, or 0 for none. The default applies if the ring was deleted or is no longer ordered, since
-     * a wait outlasts both.
+     * The settings that apply to a wait. They are the default ones if the ring was deleted or is no longer ordered, since a
+     * wait outlasts both.
      */
-    public static long timeoutMillis(VirtualHost vhost, RingWait ringWait) {
+    public static RingOrdering orderingOf(VirtualHost vhost, RingWait ringWait) {
         ExchangeRecord ring = vhost.exchange(ringWait.exchange());
         RingOrdering ordering = ring == null ? null : ring.ordering();
-        return (ordering == null ? RingOrdering.DEFAULT : ordering).timeoutMillis();
+        return ordering == null ? RingOrdering.DEFAULT : ordering;
+    }
+
+    /** The timeout of a wait, or 0 for none. */
+    public static long timeoutMillis(VirtualHost vhost, RingWait ringWait) {
+        return orderingOf(vhost, ringWait).timeoutMillis();
     }
 
     /**
      * Ends the oldest wait for the queue {@code losing} if it is overdue. The later waits for that queue on the same
      * ring end with it, unless the queue is itself held back by an earlier wait for another queue.
+     *
+     * @param stalledMillis the time that counts towards the timeout
+     * @param lastEpoch no later wait than this one ends
      */
-    public void check(VirtualHost vhost, QueueRecord losing, RingWait first, Obstacle obstacle, long since) {
-        long timeout = timeoutMillis(vhost, first);
-        boolean endsChain = vhost.ringWaits().followsTimeout(first);
+    public void check(
+            VirtualHost vhost,
+            QueueRecord losing,
+            RingWait first,
+            Obstacle obstacle,
+            long stalledMillis,
+            long lastEpoch) {
+        RingOrdering ordering = orderingOf(vhost, first);
+        long timeout = ordering.timeoutMillis();
+        boolean endsChain = vhost.ringWaits().followsTimeout(first)
+                && (ordering.explicitTimeoutMillis().isPresent() || !ordering.isRequestedFor(losing));
         long allowed = endsChain && obstacle == Obstacle.NOT_STARTED ? timeout / 4 : timeout;
-        if (timeout == 0 || clock - since < allowed || vhost.ringWaits().isChained(first)) {
+        if (timeout == 0 || stalledMillis < allowed || vhost.ringWaits().isChained(first)) {
             return;
         }
-        long known = losing.epoch();
+        long known = Math.min(losing.epoch(), lastEpoch);
         long last = vhost.ringWaits().ofQueue(losing.id()).stream()
                 .takeWhile(ringWait -> ringWait.epoch() <= known
                         && ringWait.exchange().equals(first.exchange())

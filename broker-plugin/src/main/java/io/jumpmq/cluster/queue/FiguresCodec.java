@@ -8,6 +8,10 @@ import io.netty.buffer.ByteBuf;
 
 /** The wire format of queue statistics. */
 final class FiguresCodec {
+    // The bits that announce the optional fields of a QueueStat.
+    private static final int HAS_TIMESTAMP = 1;
+    private static final int HAS_SERVICE = 2;
+
     private FiguresCodec() {}
 
     static void write(ByteBuf out, QueueFigures figures) {
@@ -35,15 +39,20 @@ final class FiguresCodec {
         }
     }
 
-    static void write(ByteBuf out, QueueStat stat) {
+    /** @param protocol the reader's {@link Numbers#PROTOCOL} version */
+    static void write(ByteBuf out, QueueStat stat, int protocol) {
         out.writeInt(stat.ready());
         out.writeInt(stat.dead());
         out.writeInt(stat.consumers());
         out.writeLong(stat.next());
         Long timestamp = stat.headTimestamp();
-        out.writeBoolean(timestamp != null);
+        boolean readsService = protocol >= Numbers.PROTOCOL_WITH_SERVICE;
+        out.writeByte((timestamp == null ? 0 : HAS_TIMESTAMP) | (readsService ? HAS_SERVICE : 0));
         if (timestamp != null) {
             out.writeLong(timestamp);
+        }
+        if (readsService) {
+            out.writeLong(stat.servedMillis());
         }
     }
 
@@ -52,7 +61,10 @@ final class FiguresCodec {
         int dead = in.readInt();
         int consumers = in.readInt();
         long next = in.readLong();
-        return new QueueStat(ready, dead, consumers, in.readBoolean() ? in.readLong() : null, next);
+        int fields = in.readByte();
+        QueueStat stat =
+                new QueueStat(ready, dead, consumers, (fields & HAS_TIMESTAMP) == 0 ? null : in.readLong(), next);
+        return (fields & HAS_SERVICE) == 0 ? stat : stat.withServedMillis(in.readLong());
     }
 
     static QueueFigures read(ByteBuf in) {

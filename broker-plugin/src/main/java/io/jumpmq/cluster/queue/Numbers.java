@@ -57,8 +57,11 @@ record Numbers<E extends Enum<E>>(List<E> values) {
     /** The id of a lane extension from the leader's node. It contains a consumer's number (8 bytes) and one of the {@link #ACTIVITIES}. */
     static final int ACTIVITY = 7;
 
-    /** The protocol version. A node of release 1.1.0 sends no requests for deliveries until it has received this version. */
-    static final int PROTOCOL = 8;
+    /** The protocol version. A node of release 1.1.0 sends no requests for deliveries until it has received version 8 or higher. */
+    static final int PROTOCOL = 9;
+
+    /** From this version on, an origin reads {@code QueueStat.servedMillis}. */
+    static final int PROTOCOL_WITH_SERVICE = 9;
 
     // The values of an answer's first byte.
     static final int UNREACHABLE = 0;

@@ -83,6 +83,10 @@ final class QueueHost implements LaneHandler {
     private long origin;
 
     private boolean hasEnded;
+
+    /** The origin's {@link Numbers#PROTOCOL} version; 0 until it has sent that. */
+    private int originProtocol;
+
     private boolean hasSuspended;
 
     /**
@@ -144,10 +148,7 @@ final class QueueHost implements LaneHandler {
     @Override
     public boolean extended(int extension, ByteBuf content) {
         switch (extension) {
-            case Numbers.HELLO -> {
-                // The origin's version does not matter, because a leader sends nothing that an older origin cannot
-                // read.
-            }
+            case Numbers.HELLO -> originProtocol = content.readInt();
             case Numbers.CONCURRENCY -> deliveries.expectConsumer(content.readLong(), content.readUnsignedShort());
             case Numbers.PROGRESS -> deliveries.reportProgress(content);
             case Numbers.WORKER -> deliveries.expectWorker(content.readLong(), content.readLong());
@@ -330,7 +331,13 @@ final class QueueHost implements LaneHandler {
             }
             case STAT -> {
                 long requestId = in.readLong();
-                queue(id).stat(loop, reply -> outbox.answer(requestId, reply, FiguresCodec::write));
+                queue(id)
+                        .stat(
+                                loop,
+                                reply -> outbox.answer(
+                                        requestId,
+                                        reply,
+                                        (out, stat) -> FiguresCodec.write(out, stat, originProtocol)));
             }
             case AWAIT_CAPACITY -> {
                 long requestId = in.readLong();

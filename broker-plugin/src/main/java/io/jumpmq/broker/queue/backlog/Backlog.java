@@ -19,6 +19,9 @@ public interface Backlog {
     /** Holds back the messages at or above this position. Only the {@link Gate} calls this. */
     default void setGate(long position) {}
 
+    /** Returns the messages that were set aside for a wait to their places. Only the {@link Gate} calls this. */
+    default void release(KeyWait wait, long nowMillis) {}
+
     /** The numbers of parked keys, of their messages, and of the buckets that they block; see {@code StuckFigures}. */
     record Parked(int keys, int messages, int heldBuckets) {}
 
@@ -180,7 +183,7 @@ public interface Backlog {
         return new Parked(0, 0, 0);
     }
 
-    /** The number of messages of {@link #parked}. */
+    /** The number of messages that are parked, or set aside for a {@link KeyWait}. */
     default int parkedCount() {
         return 0;
     }

@@ -29,9 +29,17 @@ public record Capacities(
     /** Parking a key costs far more than loading its message, so the keys of one load are spread over this many turns. */
     private static final int SLICES_PER_LOAD = 16;
 
+    /** The keys of a wait are all unpacked in one turn of the loop when it ends, which limits their number. */
+    private static final int WAITING_PER_UNPACKED_KEY = 16;
+
     public Capacities with(SpreadLimits other) {
         return new Capacities(
                 lines, tenantNumbers, rememberedTenants, unpackedKeys, dueKeys, keysInFlight, loadMessages, other);
+    }
+
+    /** How many keys may wait for their old queues on a ring while other keys pass them. */
+    public int waitingKeys() {
+        return WAITING_PER_UNPACKED_KEY * unpackedKeys;
     }
 
     /** How many keys get their waits back in one turn of the loop, after a restart, a failover or a change of the key. */

@@ -1,14 +1,22 @@
 package io.jumpmq.broker.queue.backlog;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StateSlot;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back a queue's newer messages during a ring wait, and prevents the queue's TTL and length limits from dropping
- * messages because of that wait.
+ * Decides which of a queue's messages wait because a ring has changed, and prevents the queue's TTL and length limits from
+ * dropping messages because of that wait.
+ *
+ * <p>A message waits if a {@link KeyWait} has its key. The queue asks when the message is about to leave, and the backlog
+ * then sets it aside, so no index of keys is needed. The gate holds back <i>all</i> messages from some position on only
+ * while this node does not know a change yet, or an elastic queue has no memory to set more keys aside.
  *
  * <ul>
  * <li>A held message does not expire. Its TTL starts when the gate releases it.
@@ -31,8 +39,17 @@ public final class Gate {
 
     private static final byte[] PRESENT = {1};
 
-    /** The gate released the positions from {@code first} to below {@code end} at this time. */
-    private record Release(long first, long end, long atMillis) {}
+    /** The gate released the messages of these keys, at the positions from {@code first} to below {@code end}, at this time. */
+    private record Release(long first, long end, long atMillis, Predicate<Message> keys) {
+        /** A release of all keys. */
+        Release(long first, long end, long atMillis) {
+            this(first, end, atMillis, message -> true);
+        }
+
+        boolean covers(long position) {
+            return first <= position && position < end;
+        }
+    }
 
     private final QueueStorage storage;
 
@@ -41,7 +58,20 @@ public final class Gate {
 
     private Backlog ready;
     private QueueLimits limits;
+    private KeyWait.Finder waits = KeyWait.Finder.NONE;
+
+    /** The lowest of the next three positions. */
     private long position = Backlog.NO_GATE;
+
+    // The barriers of the oldest wait, of the oldest change that this node does not know, and of the oldest wait for
+    // whose
+    // keys there was no memory.
+    private long waitsFrom = Backlog.NO_GATE;
+    private long unknownFrom = Backlog.NO_GATE;
+    private long overflowFrom = Backlog.NO_GATE;
+
+    /** An earlier leader may have held back the messages before this position. */
+    private long inheritedEnd;
 
     // The part of the backlog that the length limits ignore. It grows with each exempt message, and never exceeds the
     // backlog.
@@ -64,10 +94,10 @@ public final class Gate {
     /** Holds back the same messages in a backlog that has replaced the earlier one. */
     public void attach(Backlog successor) {
         ready = successor;
-        ready.setGate(position);
+        ready.setGate(allFrom());
     }
 
-    /** The first position that the gate holds back; {@link Backlog#NO_GATE} while it is open. */
+    /** The first position at which the gate may hold back a message; {@link Backlog#NO_GATE} while it is open. */
     public long position() {
         return position;
     }
@@ -76,37 +106,106 @@ public final class Gate {
         return position != Backlog.NO_GATE;
     }
 
+    private long allFrom() {
+        return Math.min(unknownFrom, overflowFrom);
+    }
+
+    /** Whether the gate holds back the message at this position, whatever its key. */
     public boolean holds(long messagePosition) {
-        return messagePosition >= position;
+        return messagePosition >= allFrom();
+    }
+
+    /** Whether the gate holds back this message. */
+    public boolean holds(QueueEntry entry) {
+        return entry.position() >= position && (holds(entry.position()) || waitOf(entry) != null);
+    }
+
+    /** The wait for which the backlog must set a message aside; null if there is none. */
+    public @Nullable KeyWait waitOf(QueueEntry entry) {
+        KeyWait wait = entry.position() < waitsFrom ? null : waits.find(entry.message(), entry.position());
+        if (wait != null) {
+            wait.held(entry);
+        }
+        return wait;
+    }
+
+    // Changing what it holds. These calls deliver nothing, so MessageQueue.tick must follow a release.
+
+    /**
+     * Sets the unfinished waits.
+     *
+     * @param barrier that of the oldest one; {@link Backlog#NO_GATE} if there is none
+     */
+    public void await(KeyWait.Finder unfinished, long barrier) {
+        waits = unfinished;
+        waitsFrom = barrier;
+        position = Math.min(waitsFrom, allFrom());
+    }
+
+    /** Returns the messages of waits that have ended to their places. Other waits may set them aside again. */
+    public void release(List<KeyWait> ended, long oldestPosition, long nowMillis) {
+        boolean hasHeld = false;
+        for (KeyWait wait : ended) {
+            ready.release(wait, nowMillis);
+            if (wait.hasHeld() || wait.barrier() < inheritedEnd) {
+                hasHeld |= add(new Release(wait.barrier(), storage.nextPosition(), nowMillis, wait.hasMoved()));
+            }
+        }
+        if (hasHeld) {
+            ready.forEachHeld(this::restartTtl);
+        }
+        holdAll(unknownFrom, Backlog.NO_GATE, oldestPosition, nowMillis);
     }
 
     /**
-     * Holds back the messages from position {@code next} on, and releases the earlier ones. It delivers nothing, so
-     * {@code MessageQueue.tick} must be called afterwards.
+     * Holds back all messages from position {@code next} on, because this node does not know which keys have moved. It no
+     * longer holds the earlier ones for that reason.
      *
      * @param oldestPosition a lower bound for the positions of the ready and unsettled messages
      */
     public void moveTo(long next, long oldestPosition, long nowMillis) {
-        long first = position;
-        long end = Math.min(next, storage.nextPosition());
-        position = next;
-        ready.setGate(next);
+        holdAll(next, overflowFrom, oldestPosition, nowMillis);
+    }
+
+    /** Holds back all messages behind a wait's barrier until some wait ends, because no more keys can be set aside. */
+    public void overflow(KeyWait wait) {
+        overflowFrom = Math.min(overflowFrom, wait.barrier());
+        ready.setGate(allFrom());
+    }
+
+    private void holdAll(long unknown, long overflow, long oldestPosition, long nowMillis) {
+        long first = allFrom();
+        unknownFrom = unknown;
+        overflowFrom = overflow;
+        position = Math.min(waitsFrom, allFrom());
+        if (first != allFrom()) {
+            ready.setGate(allFrom());
+        }
         releases.removeIf(release -> release.end <= oldestPosition);
-        if (first < end && ready.count() > 0) {
-            add(new Release(first, end, nowMillis));
+        if (add(new Release(first, Math.min(allFrom(), storage.nextPosition()), nowMillis))) {
             ready.forEachHeld(this::restartTtl);
         }
     }
 
-    private void add(Release release) {
-        assert release.first < release.end && release.end <= position : release + " passes the gate at " + position;
-        if (releases.size() == MAX_RELEASES) {
+    /** Returns false, and adds nothing, if the release concerns no message. */
+    private boolean add(Release release) {
+        if (release.first >= release.end || ready.count() == 0) {
+            return false;
+        } else if (releases.size() == MAX_RELEASES) {
             Release oldest = releases.remove();
             Release second = releases.remove();
             releases.addFirst(new Release(
                     Math.min(oldest.first, second.first), Math.max(oldest.end, second.end), second.atMillis));
         }
-        releases.add(release);
+        return releases.add(release);
+    }
+
+    /** When the gate last released messages around this position; {@link Long#MIN_VALUE} if it never did. */
+    public long releasedAtMillis(long messagePosition) {
+        return releases.stream()
+                .filter(release -> release.covers(messagePosition))
+                .mapToLong(Release::atMillis)
+                .reduce(Long.MIN_VALUE, Math::max);
     }
 
     /**
@@ -116,7 +215,7 @@ public final class Gate {
     private void restartTtl(QueueEntry entry) {
         if (!releases.isEmpty() && entry.expiresAtMillis() != QueueEntry.NEVER) {
             for (Release release : releases) {
-                if (release.first <= entry.position() && entry.position() < release.end) {
+                if (release.covers(entry.position()) && release.keys.test(entry.message())) {
                     entry.postponeExpiry(
                             Math.max(release.atMillis + 1, limits.expiry(entry.message(), release.atMillis)));
                 }
@@ -144,7 +243,7 @@ public final class Gate {
      */
     public void arriving(QueueEntry entry, boolean isMoved) {
         shrinkExemption();
-        if (holds(entry.position()) || (isMoved && limits.mayDrop())) {
+        if (holds(entry) || (isMoved && limits.mayDrop())) {
             exemptCount++;
             exemptBytes += entry.bodyBytes();
         }
@@ -167,9 +266,12 @@ public final class Gate {
      *
      * @param isMoved whether the message comes from a retiring queue, which keeps it until there is room
      */
-    public boolean requiresRefusal(long addedCount, long addedBytes, boolean isMoved) {
+    public boolean requiresRefusal(Message message, long addedCount, long addedBytes, boolean isMoved) {
         shrinkExemption();
-        if (isMoved && !isClosed() && limits.requireDrop(ready.count() + addedCount, ready.bytes() + addedBytes)) {
+        if (isMoved
+                && limits.requireDrop(ready.count() + addedCount, ready.bytes() + addedBytes)
+                && !holds(storage.nextPosition())
+                && waits.find(message, storage.nextPosition()) == null) {
             return true;
         }
         return limits.requireRefusal(
@@ -192,9 +294,7 @@ public final class Gate {
         return true;
     }
 
-    /**
-     * Whether the held messages alone exceed the queue's length limit. Publishers must then wait until the gate opens.
-     */
+    /** Whether the held messages alone exceed the queue's length limit. */
     public boolean isFull() {
         shrinkExemption();
         return isClosed() && limits.isExceededBy(exemptCount, exemptBytes);
@@ -209,7 +309,7 @@ public final class Gate {
     }
 
     private boolean hasReleased() {
-        return !releases.isEmpty() && ready.firstPosition() < releases.getLast().end;
+        return releases.stream().anyMatch(release -> ready.firstPosition() < release.end);
     }
 
     // The log.
@@ -227,21 +327,21 @@ public final class Gate {
     }
 
     /**
-     * Restores the gate that an earlier leader has stored, once the backlog has recovered. It then moves the gate to
-     * {@code next}, the position that the current ring waits require. The log does not say how many messages were exempt
-     * from the length limits, so if any may have been, the whole backlog is.
+     * Restores the gate that an earlier leader has stored, once the backlog has recovered, and after the calls that tell it what
+     * to hold now. The log names no keys, so all messages that may have been held get a new TTL. Nor does it say how many
+     * messages were exempt from the length limits, so if any may have been, the whole backlog is.
      *
      * @param encoded empty if no leader has stored its gate
      */
-    public void restore(byte[] encoded, long next, long nowMillis) {
+    public void restore(byte[] encoded, long nowMillis) {
         ByteBuffer in = ByteBuffer.wrap(encoded);
-        position = in.hasRemaining() ? in.getLong() : Backlog.NO_GATE;
+        long heldFrom = in.hasRemaining() ? in.getLong() : Backlog.NO_GATE;
         while (in.hasRemaining()) {
             releases.add(new Release(in.getLong(), in.getLong(), in.getLong()));
         }
-        if (next != position || isClosed()) {
-            moveTo(next, ready.firstPosition(), nowMillis);
-        }
+        inheritedEnd = storage.nextPosition();
+        add(new Release(heldFrom, inheritedEnd, nowMillis));
+        ready.forEachHeld(this::restartTtl);
         isExemptionStored = storage.states().get(StateSlot.LIMIT_EXEMPTION).length > 0;
         if (isClosed() || hasReleased() || isExemptionStored) {
             exemptCount = ready.count();

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.backlog;
 
+import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.Sum;
 import io.jumpmq.broker.queue.stored.LogListener;
@@ -31,7 +32,9 @@ public final class PagedSequence {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     /** A load in flight: the range that it covers. */
-    private record Load(long first, long last) {}
+    private record Load(long first, long last) {
+        static final Load OF_OVERTAKEN = new Load(-1, -1);
+    }
 
     private final int ticket;
     private final Priorities priorities;
@@ -48,6 +51,10 @@ public final class PagedSequence {
             new PriorityQueue<>(1, (left, right) -> Long.compare(left.position(), right.position()));
 
     private final PagedPositions positions = new PagedPositions();
+
+    /** Null until a message has been {@linkplain #takeAside set aside}. */
+    private @Nullable OvertakenPositions overtaken;
+
     private final Pager pager;
     private int heldCount;
 
@@ -125,11 +132,27 @@ public final class PagedSequence {
      * backlog.
      */
     void insertPagedOut(long position, Pager from, int bodyBytes, boolean isPersistent) {
-        if (position < positions.first()) {
+        if (position < firstPagedOut()) {
             pagedOutExpiresAtMillis = UNKNOWN;
         }
         positions.addExactly(position);
         pager.takeOver(from, bodyBytes, isPersistent);
+    }
+
+    /** The same for messages from {@link #takeAside}, which are all that the other pager counts. */
+    void insertPagedOut(PositionList setAside, Pager from) {
+        if (setAside.first() < firstPagedOut()) {
+            pagedOutExpiresAtMillis = UNKNOWN;
+        }
+        Objects.requireNonNull(overtaken).merge(setAside);
+        pager.takeOver(from);
+    }
+
+    /** No paged-out message has a lower position. */
+    private long firstPagedOut() {
+        return overtaken == null
+                ? positions.first()
+                : Math.min(positions.first(), overtaken.positions().first());
     }
 
     private void hold(QueueEntry entry) {
@@ -149,7 +172,7 @@ public final class PagedSequence {
             return null;
         }
         QueueEntry head = inserted.isEmpty() ? published.head() : inserted.element();
-        return head.position() < positions.first() ? head : null;
+        return head.position() < firstPagedOut() ? head : null;
     }
 
     /** Removes the head, which must be in memory. */
@@ -160,9 +183,19 @@ public final class PagedSequence {
         return entry;
     }
 
+    /** As {@link #take}, for a message that will return without having been delivered. */
+    QueueEntry takeAside() {
+        QueueEntry entry = take();
+        overtaken = overtaken == null ? new OvertakenPositions() : overtaken;
+        overtaken.noteSetAside(entry);
+        return entry;
+    }
+
     /** Removes a message from any place. Returns null if this sequence has no such message. */
     @Nullable QueueEntry remove(LogListener.Stored stored) {
-        QueueEntry entry = positions.remove(stored.position()) ? removePagedOut(stored) : removeHeld(stored.position());
+        boolean isPagedOut = positions.remove(stored.position())
+                || (overtaken != null && overtaken.positions().remove(stored.position()));
+        QueueEntry entry = isPagedOut ? removePagedOut(stored) : removeHeld(stored.position());
         if (entry != null) {
             total.add(-1, -entry.bodyBytes());
             passed(entry);
@@ -170,16 +203,16 @@ public final class PagedSequence {
         return entry;
     }
 
-    private QueueEntry pageIn(LogListener.Stored stored) {
+    private QueueEntry pageIn(LogListener.Stored stored, boolean mayHaveBeenDelivered) {
         QueueEntry entry = pager.pageIn(stored, priorities.lowest());
-        if (entry.position() <= seen) {
+        if (mayHaveBeenDelivered) {
             entry.markPossiblyAcquired();
         }
         return entry;
     }
 
     private QueueEntry removePagedOut(LogListener.Stored stored) {
-        QueueEntry entry = pageIn(stored);
+        QueueEntry entry = pageIn(stored, stored.position() <= seen);
         pagedOutExpiresAtMillis = UNKNOWN;
         if (pager.count() == 0) {
             positions.clear();
@@ -268,7 +301,7 @@ public final class PagedSequence {
     /** The head's position, or a lower bound of it while it is paged out. */
     long headPosition() {
         QueueEntry head = head();
-        return head == null ? positions.first() : head.position();
+        return head == null ? firstPagedOut() : head.position();
     }
 
     /** Whether the head is a requeued message. */
@@ -364,10 +397,12 @@ public final class PagedSequence {
     }
 
     private void pageOut(QueueEntry entry) {
-        if (entry.position() < positions.first()) {
+        if (entry.position() < firstPagedOut()) {
             pagedOutExpiresAtMillis = entry.expiresAtMillis();
         }
-        if (entry.position() <= Math.max(taken, exactUpTo)) {
+        if (overtaken != null && overtaken.accepts(entry)) {
+            overtaken.positions().add(entry.position());
+        } else if (entry.position() <= Math.max(taken, exactUpTo)) {
             positions.addExactly(entry.position());
         } else {
             positions.addToTail(entry.position());
@@ -420,13 +455,18 @@ public final class PagedSequence {
         }
         long first = positions.first();
         long last = positions.endOfFirst();
-        long available = positions.isFirstRun() ? last - first + 1 : pager.count();
+        boolean isRange = first == firstPagedOut();
+        long available = isRange && positions.isFirstRun() ? last - first + 1 : pager.count();
         int count = (int) Math.min(Math.min(maxMessages, available), pager.messagesIn(keepBytes / 2));
         pager.resume();
         if (pager.reserve(count, outstandingBytes)) {
-            load = new Load(first, last);
+            load = isRange ? new Load(first, last) : Load.OF_OVERTAKEN;
             lastLoadBytes = (int) Math.max(1, Math.min(Pager.MAX_LOAD_BYTES, keepBytes / 2));
-            pager.load(first, priorities, count, lastLoadBytes);
+            if (isRange) {
+                pager.load(first, priorities, count, lastLoadBytes);
+            } else {
+                pager.load(Objects.requireNonNull(overtaken).first(count));
+            }
         }
     }
 
@@ -445,6 +485,10 @@ public final class PagedSequence {
     public void loaded(LogListener.Loaded loaded) {
         Load asked = Objects.requireNonNull(load, "no load is in flight");
         load = null;
+        if (asked.equals(Load.OF_OVERTAKEN)) {
+            pager.pages(loaded).forEach(page -> loaded(page, Objects.requireNonNull(overtaken)));
+            return;
+        }
         pager.endLoad();
         if (asked.first != positions.first()) {
             return;
@@ -454,7 +498,7 @@ public final class PagedSequence {
         for (LogListener.Stored stored : loaded.messages()) {
             reached = Math.max(reached, stored.position());
             if (belongs(last, stored.position(), stored.death() != null)) {
-                hold(pageIn(stored));
+                hold(pageIn(stored, stored.position() <= seen));
             }
         }
         for (LogListener.Unreadable unreadable : loaded.unreadable()) {
@@ -472,8 +516,23 @@ public final class PagedSequence {
         }
         positions.removeUpTo(reached < 0 && !pager.isStopped() ? last : Math.min(reached, last));
         pagedOutExpiresAtMillis = UNKNOWN;
-        if (pager.count() == 0 || positions.first() == PagedPositions.NONE) {
+        if (pager.count() == 0 || firstPagedOut() == PagedPositions.NONE) {
             dropPagedOut();
+        }
+    }
+
+    private void loaded(Pager.Page page, OvertakenPositions from) {
+        pagedOutExpiresAtMillis = UNKNOWN;
+        if (page.stops()) {
+            if (page.position() == firstPagedOut()) {
+                pager.stop();
+            }
+        } else if (from.positions().remove(page.position())) {
+            if (page.stored() == null) {
+                pager.skip(page.bodyBytes());
+            } else {
+                hold(pageIn(page.stored(), from.mayHaveBeenDelivered(page.position())));
+            }
         }
     }
 
@@ -484,5 +543,8 @@ public final class PagedSequence {
     private void dropPagedOut() {
         pager.clear();
         positions.clear();
+        if (overtaken != null) {
+            overtaken.positions().clear();
+        }
     }
 }

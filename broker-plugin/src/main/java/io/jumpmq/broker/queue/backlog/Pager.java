@@ -88,6 +88,16 @@ public final class Pager {
         storage.countPagedOut(1, bodyBytes, isPersistent, pagedOut);
     }
 
+    /** The same for all messages of another pager. */
+    void takeOver(Pager from) {
+        headerBytes = Math.max(headerBytes, from.headerBytes);
+        Sum.PagedOut taken = from.pagedOut;
+        pagedOut.add(taken.count(), taken.bytes());
+        pagedOut.persistent.add(taken.persistent.count(), taken.persistent.bytes());
+        taken.add(-taken.count(), -taken.bytes());
+        taken.persistent.add(-taken.persistent.count(), -taken.persistent.bytes());
+    }
+
     /** Counts messages that were in the log when the queue started as paged out. */
     public void recover(LogListener.Group group) {
         total.add(group.count(), group.bytes());

@@ -1,10 +1,12 @@
 package io.jumpmq.broker.queue.backlog;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stats.Sum;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 
 /**
  * A plain queue's messages that wait for a delayed retry. When its delay ends, each returns to the {@link
@@ -32,6 +34,12 @@ final class ParkedMessages {
         return Math.min(
                 resident.isEmpty() ? PagedPositions.NONE : resident.firstKey(),
                 pagedOut.isEmpty() ? PagedPositions.NONE : pagedOut.firstKey());
+    }
+
+    /** Whether a message before a position passes a test. One that is paged out is presumed to. */
+    boolean hasBefore(long position, Predicate<Message> test) {
+        return !pagedOut.headMap(position).isEmpty()
+                || resident.headMap(position).values().stream().anyMatch(entry -> test.test(entry.message()));
     }
 
     /** The sequence of the oldest message, which must exist. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,9 @@ public final class PriorityBacklog implements Backlog {
 
     /** The messages that wait for a retry; null until there has been one. */
     private @Nullable ParkedMessages parked;
+
+    /** The messages that wait for their key's old queue; null until there has been one. */
+    private @Nullable WaitingMessages waiting;
 
     /** The index in {@link #byLevel} above which no sequence has messages. */
     private int top;
@@ -105,15 +109,18 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public long lagBytes() {
-        return total.footprint() - (parked == null ? 0 : parked.sum.footprint());
+        return total.footprint()
+                - (parked == null ? 0 : parked.sum.footprint())
+                - (waiting == null ? 0 : waiting.sum.footprint());
     }
 
     @Override
     public long firstPosition() {
-        return Math.min(firstUnparkedPosition(), parked == null ? PagedPositions.NONE : parked.firstPosition());
+        long first = Math.min(firstUnparkedPosition(), parked == null ? PagedPositions.NONE : parked.firstPosition());
+        return waiting == null ? first : Math.min(first, waiting.firstPosition());
     }
 
-    /** As {@link #firstPosition}, without the parked messages. */
+    /** As {@link #firstPosition}, without the messages that are parked or set aside. */
     public long firstUnparkedPosition() {
         return oldest().headPosition();
     }
@@ -133,7 +140,25 @@ public final class PriorityBacklog implements Backlog {
         gate = position;
     }
 
-    /** Whether the gate holds the message at this position. */
+    /** Sets the head of one of its sequences aside until a wait ends. The head must be in memory. */
+    public void setAside(PagedSequence sequence, KeyWait wait) {
+        waiting = waiting == null ? new WaitingMessages(storage, total) : waiting;
+        waiting.add(sequence, wait);
+    }
+
+    @Override
+    public void release(KeyWait wait, long nowMillis) {
+        if (waiting != null) {
+            release(waiting, wait::equals);
+        }
+    }
+
+    private void release(WaitingMessages from, Predicate<KeyWait> hasEnded) {
+        from.release(hasEnded);
+        top = byLevel.length - 1;
+    }
+
+    /** Whether the gate holds the message at this position, whatever its key. */
     public boolean isGated(long position) {
         return position >= gate;
     }
@@ -205,7 +230,17 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public int parkedCount() {
+        return delayedCount() + (waiting == null ? 0 : waiting.sum.count());
+    }
+
+    /** The number of messages that wait for a retry. */
+    public int delayedCount() {
         return parked == null ? 0 : parked.sum.count();
+    }
+
+    /** Whether a message before a position waits for a retry, and may pass a test. */
+    public boolean hasDelayedBefore(long position, Predicate<Message> test) {
+        return parked != null && parked.hasBefore(position, test);
     }
 
     @Override
@@ -215,7 +250,7 @@ public final class PriorityBacklog implements Backlog {
 
     @Override
     public Parked parked() {
-        return new Parked(parkedCount(), parkedCount(), 0);
+        return new Parked(delayedCount(), delayedCount(), 0);
     }
 
     /** Notes that a message has passed straight through to a consumer. */
@@ -241,6 +276,9 @@ public final class PriorityBacklog implements Backlog {
     @Override
     public @Nullable QueueEntry remove(LogListener.Stored stored) {
         unpark(stored.position());
+        if (waiting != null) {
+            waiting.release(stored);
+        }
         PagedSequence sequence = byLevel[levelOf(stored.message().header().priority())];
         return sequence == null || stored.death() != null ? null : sequence.remove(stored);
     }
@@ -265,10 +303,16 @@ public final class PriorityBacklog implements Backlog {
         if (parked != null) {
             parked.forEachHeld(visitor);
         }
+        if (waiting != null) {
+            waiting.forEachHeld(visitor);
+        }
     }
 
     @Override
     public void clear(Consumer<QueueEntry> held) {
+        if (waiting != null) {
+            release(waiting, wait -> true);
+        }
         while (total.count() > 0) {
             unparkHead();
             next().clear(held);
@@ -344,7 +388,7 @@ public final class PriorityBacklog implements Backlog {
 
     /** Each sequence with messages gets an equal share of what the queue may keep in memory. */
     public long share(long keepBytes) {
-        int inUse = Integer.signum(parkedCount());
+        int inUse = Integer.signum(delayedCount()) + Integer.signum(parkedCount() - delayedCount());
         for (PagedSequence sequence : sequences) {
             inUse += sequence.isEmpty() ? 0 : 1;
         }
@@ -359,6 +403,9 @@ public final class PriorityBacklog implements Backlog {
         }
         if (parked != null) {
             parked.pageOut(share);
+        }
+        if (waiting != null) {
+            waiting.pageOut(share);
         }
     }
 
@@ -418,7 +465,7 @@ public final class PriorityBacklog implements Backlog {
      */
     @Override
     public long noteSeen(boolean hasUnacknowledged, long nextPosition) {
-        boolean hasOutside = hasUnacknowledged || parkedCount() > 0;
+        boolean hasOutside = hasUnacknowledged || delayedCount() > 0;
         if (!isQuorum && byLevel.length > 1) {
             return hasOutside ? Long.MAX_VALUE : noteSeenByPriority(nextPosition);
         }

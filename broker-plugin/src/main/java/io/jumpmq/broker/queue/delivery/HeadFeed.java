@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.delivery;
 
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Gate;
+import io.jumpmq.broker.queue.backlog.KeyWait;
 import io.jumpmq.broker.queue.backlog.PagedSequence;
 import io.jumpmq.broker.queue.backlog.Pager;
 import io.jumpmq.broker.queue.backlog.PriorityBacklog;
@@ -79,23 +80,37 @@ public final class HeadFeed implements Feed {
             } else if (ready.head() == null) {
                 load(ready.next(), deadLetters.isBehind());
                 return;
+            } else if (!setsAside(ready.next())) {
+                deadLetters.die(ready.take(), DeathReason.MAXLEN);
             }
-            deadLetters.die(ready.take(), DeathReason.MAXLEN);
         }
     }
 
     @Override
     public void dropExpired(long nowMillis) {
         while (ready.count() > 0) {
+            if (gate.isClosed() && setsAside(ready.next())) {
+                continue;
+            }
             PagedSequence first = ready.nextToExpire(nowMillis, !deadLetters.isBehind());
             if (first == null || first.headExpiresAtMillis() > nowMillis) {
                 return;
-            } else if (first.head() != null) {
-                deadLetters.die(first.take(), DeathReason.EXPIRED);
-            } else {
+            } else if (first.head() == null) {
                 load(first, true);
+            } else if (!setsAside(first)) {
+                deadLetters.die(first.take(), DeathReason.EXPIRED);
             }
         }
+    }
+
+    /** Lets other messages pass a sequence's head, if that is in memory and must wait for its key's old queue on a ring. */
+    private boolean setsAside(PagedSequence sequence) {
+        QueueEntry head = sequence.head();
+        KeyWait wait = head == null || gate.holds(head.position()) ? null : gate.waitOf(head);
+        if (wait != null) {
+            ready.setAside(sequence, wait);
+        }
+        return wait != null;
     }
 
     @Override
@@ -106,8 +121,7 @@ public final class HeadFeed implements Feed {
 
     @Override
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
-        QueueConsumer consumer =
-                ready.count() == ready.parkedCount() && !ready.isGated(entry.position()) ? receiverOf(entry) : null;
+        QueueConsumer consumer = ready.count() == ready.parkedCount() && !gate.holds(entry) ? receiverOf(entry) : null;
         if (consumer != null) {
             ready.passed(entry);
         }
@@ -206,7 +220,7 @@ public final class HeadFeed implements Feed {
         return isLoading() || (assignment != null && assignment.delays(consumer));
     }
 
-    /** The next message that has not expired; null if none is ready, or it is paged out or held back by the gate. */
+    /** The next message that has neither expired nor to wait; null if none is ready, or it is paged out. */
     private @Nullable QueueEntry next(long nowMillis) {
         dropExpired(nowMillis);
         QueueEntry head = ready.head();
@@ -238,7 +252,7 @@ public final class HeadFeed implements Feed {
     private void load(PagedSequence sequence, boolean accumulates) {
         long outstanding = unacked.footprint()
                 + deadLetters.indexBytes()
-                + (long) ready.parkedCount() * Retries.KEY_BYTES
+                + (long) ready.delayedCount() * Retries.KEY_BYTES
                 + sequence.nextBytes();
         sequence.load(Pager.MAX_LOAD_MESSAGES, ready.share(output.keepBytes()), accumulates ? outstanding : 0);
     }

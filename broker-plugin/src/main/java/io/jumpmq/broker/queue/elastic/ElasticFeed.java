@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.elastic;
 
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.backlog.Gate;
+import io.jumpmq.broker.queue.backlog.KeyWait;
 import io.jumpmq.broker.queue.backlog.QueueLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.Consumers;
@@ -117,9 +118,11 @@ public final class ElasticFeed implements Feed {
 
     @Override
     public void dropOverflow() {
-        while (gate.requiresDrop() && !gate.holds(buckets.firstPosition())) {
+        while (gate.requiresDrop()) {
             MessageLine oldest = buckets.oldest();
-            if (oldest == null || oldest.head() == null) {
+            if (oldest == null || gate.holds(oldest.headPosition())) {
+                return;
+            } else if (oldest.head() == null) {
                 loads.supplyOldest(deadLetters.isBehind());
                 return;
             }
@@ -141,7 +144,19 @@ public final class ElasticFeed implements Feed {
 
     private void drop(MessageLine line, DeathReason reason) {
         loads.tookOldest();
-        deadLetters.die(ready.take(line), reason);
+        if (!setsAside(line)) {
+            deadLetters.die(ready.take(line), reason);
+        }
+    }
+
+    /** Lets other keys pass a line's first message, if that is in memory and must wait for its old queue on a ring. */
+    private boolean setsAside(MessageLine line) {
+        BucketEntry head = gate.isClosed() ? line.head() : null;
+        KeyWait wait = head == null || gate.holds(head.position()) ? null : gate.waitOf(head);
+        if (head != null && wait != null && !buckets.waiting().add(line, head.key(), wait)) {
+            gate.overflow(wait);
+        }
+        return wait != null;
     }
 
     /**
@@ -185,7 +200,9 @@ public final class ElasticFeed implements Feed {
     public @Nullable QueueConsumer passThrough(QueueEntry entry) {
         BucketEntry arriving = (BucketEntry) entry;
         QueueConsumer consumer =
-                mayLeave(arriving, ready.nowMillis()) && buckets.isFirst(arriving) ? members.next(entry) : null;
+                !gate.holds(entry) && mayLeave(arriving, ready.nowMillis()) && buckets.isFirst(arriving)
+                        ? members.next(entry)
+                        : null;
         ElasticMember member = ElasticMember.of(consumer);
         if (member != null) {
             member.hadRoom();
@@ -196,6 +213,7 @@ public final class ElasticFeed implements Feed {
     @Override
     public @Nullable QueueConsumer receiverOfRelayed(QueueEntry entry, long nowMillis) {
         ready.setTime(nowMillis);
+        buckets.waiting().resume(((BucketEntry) entry).key()); // The key's newer messages may wait for this one.
         return mayLeave((BucketEntry) entry, nowMillis) ? members.next(entry) : null;
     }
 
@@ -264,7 +282,9 @@ public final class ElasticFeed implements Feed {
             ElasticMember taker = Objects.requireNonNull(ElasticMember.of(consumer));
             SharedLine shared = buckets.table().line(turns.next(taker, consumers.prefersNewest()));
             MessageLine line = shared.next();
-            if (hasExpired(line, nowMillis)) {
+            if (setsAside(line)) {
+                continue;
+            } else if (hasExpired(line, nowMillis)) {
                 deadLetters.die(ready.take(line), DeathReason.EXPIRED);
                 continue;
             }
@@ -371,10 +391,11 @@ public final class ElasticFeed implements Feed {
         gets.serve(recipient);
         while (true) {
             MessageLine line = gets.next(candidate -> obstacleToGet(candidate, nowMillis));
-            if (line == null || !hasExpired(line, nowMillis)) {
+            if (line != null && hasExpired(line, nowMillis)) {
+                drop(line, DeathReason.EXPIRED);
+            } else if (line == null || !setsAside(line)) {
                 return line;
             }
-            drop(line, DeathReason.EXPIRED);
         }
     }
 

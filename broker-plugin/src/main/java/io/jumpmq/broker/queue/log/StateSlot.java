@@ -41,7 +41,10 @@ public enum StateSlot {
     CLOCK_STEPS(13),
 
     /** Present while a part of the backlog is exempt from a length limit that drops messages. */
-    LIMIT_EXEMPTION(14);
+    LIMIT_EXEMPTION(14),
+
+    /** Present while a queue of an ordered ring has never had a consumer. */
+    NO_CONSUMER_YET(15);
 
     /** The slot's number in stored records. It must not change. */
     final byte number;

@@ -132,8 +132,8 @@ public interface QueueLeader extends LeaderPort, LogListener {
     long messagesBefore(long epoch);
 
     /**
-     * Whether the queue blocks publishers because its gate holds back more messages than its length limit. Any thread
-     * may call it.
+     * Whether the messages that wait for their keys' old queues on a ring exceed the queue's length limit. Any thread may
+     * call it.
      */
     boolean isGateFull();
 

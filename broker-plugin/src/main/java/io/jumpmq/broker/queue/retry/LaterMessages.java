@@ -11,7 +11,7 @@ public interface LaterMessages {
     /** Finds a key's first message after a position, at once or after reading the log. */
     void find(long keyId, byte[] key, long after, Consumer<Optional<LogListener.Stored>> receiver);
 
-    /** Whether the queue's gate holds back the message at a position. */
+    /** Whether the queue's gate may hold back the message at a position. */
     boolean isGated(long position);
 
     /** Delivers a message that has been taken out of the backlog. */

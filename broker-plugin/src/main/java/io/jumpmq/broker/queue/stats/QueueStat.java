@@ -10,6 +10,16 @@ import org.jspecify.annotations.Nullable;
  * @param headTimestamp when the next message was published, by its publisher's clock, in seconds since 1970; null if
  *     unknown
  * @param next the position that the next message gets
+ * @param servedMillis for how long clients have consumed or polled it without a break: at least 1, or 0 if none does now
  */
 public record QueueStat(
-        int ready, int dead, int consumers, @Nullable Long headTimestamp, long next) {}
+        int ready, int dead, int consumers, @Nullable Long headTimestamp, long next, long servedMillis) {
+    /** For a source that knows only whether the queue has consumers now. */
+    public QueueStat(int ready, int dead, int consumers, @Nullable Long headTimestamp, long next) {
+        this(ready, dead, consumers, headTimestamp, next, Integer.signum(consumers));
+    }
+
+    public QueueStat withServedMillis(long millis) {
+        return new QueueStat(ready, dead, consumers, headTimestamp, next, millis);
+    }
+}

@@ -107,9 +107,17 @@ public final class QueueEventLog {
                     deleted.keys());
         } else if (event instanceof QueueEvent.GateFull) {
             SERVER.warn(
-                    "{} has reached its length limit while it waits for a change of an ordered ring. It drops no held"
-                            + " message, and applies backpressure to publishers until the wait ends; see 'jumpmq ring show'",
+                    "{} exceeds its length limit with messages that wait for their keys' old queue on a ring. It drops"
+                            + " none of them; see 'jumpmq ring show'",
                     queue);
+        } else if (event instanceof QueueEvent.WaitReachedLimit limit) {
+            SERVER.warn(
+                    "{} no longer waits for queue '{}', because the waiting messages have reached their TTL or the length"
+                            + " limit. The keys that exchange '{}' has moved may be processed out of order; the policy key"
+                            + " 'ordered' with the value true makes them wait",
+                    queue,
+                    limit.awaited(),
+                    limit.exchange());
         } else if (event instanceof QueueEvent.Retrying retrying) {
             SERVER.warn(
                     "{}: queue '{}' is full or down, so its due messages wait and are retried every second",

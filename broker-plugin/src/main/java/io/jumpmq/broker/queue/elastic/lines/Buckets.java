@@ -39,6 +39,7 @@ public final class Buckets {
     private final ResidentLines resident = new ResidentLines();
     private final Sorting unsorted;
     private final ParkedKeys parked;
+    private final WaitingKeys waiting;
     private final OrderRule order;
     private final int size;
 
@@ -60,6 +61,7 @@ public final class Buckets {
         this.pages = new Bucket[BucketInts.pageCount(size)][];
         this.unsorted = new Sorting(table, capacities.lines(), hasKeyMemory);
         this.parked = new ParkedKeys(new PackedMessages(this), hasKeyMemory, mover);
+        this.waiting = new WaitingKeys(this, capacities.waitingKeys(), hasKeyMemory);
         this.order = new OrderRule(turns.pool(), gets, parked, capacities.keysInFlight());
         adopt(settings);
     }
@@ -120,6 +122,10 @@ public final class Buckets {
 
     public ParkedKeys parked() {
         return parked;
+    }
+
+    public WaitingKeys waiting() {
+        return waiting;
     }
 
     public OrderRule order() {
@@ -198,7 +204,7 @@ public final class Buckets {
         return (shared == null || shared.unparkedCount() == 0) && !tenant.isWaiting() && !tenant.hasUnsorted();
     }
 
-    /** The line with the oldest ready message. */
+    /** The line with the oldest ready message. If that {@linkplain WaitingKeys waits}, all parked keys are left out. */
     public @Nullable MessageLine oldest() {
         long first = firstPosition();
         if (first == PositionList.NONE) {
@@ -207,8 +213,14 @@ public final class Buckets {
             return table.oldest().front();
         }
         unpackOldest(first == parked.packed().firstPosition() ? 1 : 0);
-        MessageLine own = parked.byAge().get(first);
-        return own != null ? own : unsorted.byAge().get(first);
+        KeyLine own = parked.byAge().get(first);
+        if (own != null && !waiting.has(own.hash())) {
+            return own;
+        }
+        long next = firstUnparkedPosition();
+        return next != PositionList.NONE && next == table.firstPosition()
+                ? table.oldest().front()
+                : unsorted.byAge().get(next);
     }
 
     /** The position of the oldest ready message, or {@link PositionList#NONE}. */
@@ -263,6 +275,9 @@ public final class Buckets {
 
     /** See {@link Backlog#park}. Only a search of the bucket finds a key that has no line of its own. */
     public void park(long hash, boolean searches) {
+        if (waiting.setDelayed(hash, true)) {
+            return;
+        }
         Bucket bucket = ofKey(hash);
         KeyLine own = parked.lineOf(hash);
         parked.park(bucket, hash);
@@ -275,6 +290,9 @@ public final class Buckets {
 
     /** Resumes a key. Its next message has waited, and so is preferred. */
     public void unpark(long hash) {
+        if (waiting.setDelayed(hash, false)) {
+            return;
+        }
         Bucket bucket = ofKey(hash);
         unpack(bucket, hash);
         if (parked.unpark(bucket, hash)) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ParkedKeys {
     /** The measured memory of a key's line. */
-    private static final int KEY_LINE_BYTES = 450;
+    static final int KEY_LINE_BYTES = 450;
 
     /** The parked lines, by the position of their oldest message. */
     private final TreeMap<Long, KeyLine> byAge = new TreeMap<>();

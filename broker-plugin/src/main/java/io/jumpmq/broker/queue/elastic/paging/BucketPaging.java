@@ -244,7 +244,8 @@ public final class BucketPaging {
     private void pageOut(MessageLine line, BucketEntry entry) {
         earliestExpiryMillis =
                 Math.min(pager.count() == 0 ? QueueEntry.NEVER : earliestExpiryMillis, entry.expiresAtMillis());
-        if (entry.position() <= buckets.firstPosition()) {
+        boolean mayPassParked = !buckets.waiting().isEmpty() && !(line instanceof KeyLine key && key.isParked());
+        if (entry.position() <= (mayPassParked ? buckets.firstUnparkedPosition() : buckets.firstPosition())) {
             oldestPosition = entry.position();
             oldestExpiryMillis = entry.expiresAtMillis();
         }

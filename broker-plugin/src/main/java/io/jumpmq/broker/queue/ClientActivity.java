@@ -1,0 +1,102 @@
+package io.jumpmq.broker.queue;
+
+import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.log.StateSlot;
+import io.jumpmq.broker.queue.stats.QueueCounters;
+import io.jumpmq.broker.queue.stored.DeathReason;
+
+/**
+ * What clients have done with a queue: whether any has ever consumed it, for how long they have served it, and for how long
+ * they have finished nothing. A ring wait asks about the time before its change, so this is known for every queue. It is
+ * sampled at the periodic reviews, and so adds nothing to the path of a message.
+ */
+public final class ClientActivity {
+    /** A {@code basic.get} serves the queue for this long. */
+    private static final long POLL_MILLIS = 10_000;
+
+    private static final byte[] PRESENT = {1};
+
+    private final QueueAssembly assembly;
+    private boolean isUntouched;
+    private long servedSinceMillis;
+    private long polledUntilMillis;
+
+    // The result of finished() at the last sample, and since when the clients have owed another message.
+    private long sampled;
+    private long stalledSinceMillis = QueueEntry.NEVER;
+
+    ClientActivity(QueueAssembly assembly) {
+        this.assembly = assembly;
+    }
+
+    /** Notes that this is the queue's first leader, so that no earlier one can have had a consumer. */
+    public void noteFirstLeader() {
+        isUntouched = true;
+    }
+
+    /** Call it before a queue without consumers gets one. */
+    void subscribing(long nowMillis) {
+        beginService(nowMillis);
+        isUntouched = false;
+        if (isStoredAsUntouched()) {
+            assembly.parts().storage().states().clear(StateSlot.NO_CONSUMER_YET);
+        }
+    }
+
+    void polled(long nowMillis) {
+        beginService(nowMillis);
+        polledUntilMillis = nowMillis + POLL_MILLIS;
+    }
+
+    private void beginService(long nowMillis) {
+        servedSinceMillis = servedMillis(nowMillis) > 0 ? servedSinceMillis : nowMillis;
+    }
+
+    /** Whether it is certain that the queue has never had a consumer, under this leader or an earlier one. */
+    public boolean hasNeverHadConsumer() {
+        return isUntouched || isStoredAsUntouched();
+    }
+
+    /** Lets later leaders know that the queue has had no consumer yet, if that is so. */
+    public void save() {
+        if (isUntouched && !isStoredAsUntouched()) {
+            assembly.parts().storage().states().save(StateSlot.NO_CONSUMER_YET, PRESENT);
+        }
+    }
+
+    private boolean isStoredAsUntouched() {
+        return assembly.parts().storage().states().get(StateSlot.NO_CONSUMER_YET).length > 0;
+    }
+
+    /** For how long clients have consumed or polled the queue without a break: at least 1, or 0 if none does now. */
+    public long servedMillis(long nowMillis) {
+        boolean isServed = assembly.parts().consumers().count() > 0 || nowMillis < polledUntilMillis;
+        return isServed ? Math.max(1, nowMillis - servedSinceMillis) : 0;
+    }
+
+    /** How many messages clients have finished. Those that expire or are dropped do not count. */
+    public long finished() {
+        QueueCounters counters = assembly.parts().counters();
+        return counters.acknowledged()
+                + counters.deliveredNoAck()
+                + counters.gotNoAck()
+                + counters.deaths(DeathReason.REJECTED);
+    }
+
+    /** To be called every few seconds while the queue has messages, and once afterwards. */
+    void sample(long nowMillis) {
+        long total = finished();
+        if (!new UnfinishedMessages(assembly.parts()).hasDue()) {
+            stalledSinceMillis = QueueEntry.NEVER;
+        } else {
+            stalledSinceMillis = total == sampled ? Math.min(stalledSinceMillis, nowMillis) : nowMillis;
+        }
+        sampled = total;
+    }
+
+    /** For how long messages have been {@linkplain UnfinishedMessages due} while clients have finished none. */
+    public long stalledMillis(long nowMillis) {
+        sample(nowMillis);
+        return Math.max(0, nowMillis - stalledSinceMillis);
+    }
+}
