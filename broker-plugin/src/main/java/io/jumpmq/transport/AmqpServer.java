@@ -61,7 +61,7 @@ public final class AmqpServer implements BrokerListener, ClientConnections, Auto
 
     private final Supplier<FieldTable> properties;
     private final Connections open;
-    private final TakeoverLog takeovers = new TakeoverLog(LOG::info);
+    private final TakeoverLog takeovers = new TakeoverLog(LoggerFactory.getLogger("jumpmq.server")::info);
     private final AtomicLong ids = new AtomicLong();
     private final Set<ConnectionHandler> connections = ConcurrentHashMap.newKeySet();
     private final Set<Channel> awaitingHeader = ConcurrentHashMap.newKeySet();

@@ -6,6 +6,7 @@ import io.jumpmq.amqp.FrameReader;
 import io.jumpmq.amqp.FrameWriter;
 import io.jumpmq.amqp.Method;
 import io.jumpmq.amqp.PropertiesCodec;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.ConnectionId;
 import io.jumpmq.security.Peer;
@@ -22,6 +23,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,7 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
     private final SimulatedNode node;
     private final Loop loop;
     private final Listener listener;
+    private final List<String> takeovers = new ArrayList<>();
     private Connection machine;
     private final ByteBuf unread = Unpooled.buffer();
     private final ByteBuf out = Unpooled.buffer();
@@ -265,4 +268,14 @@ public final class SimulatedClient implements ConnectionOutput, ConnectionListen
 
     @Override
     public void removed(String what) {}
+
+    @Override
+    public void tookOver(QueueRecord queue, String consumerTag, String cause) {
+        takeovers.add(queue.name() + ": " + cause);
+    }
+
+    /** The queue and the cause of each takeover that the transport would have logged, the oldest first. */
+    public List<String> takeovers() {
+        return List.copyOf(takeovers);
+    }
 }
