@@ -2,6 +2,7 @@ package io.jumpmq.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -112,14 +113,14 @@ class ManagementCommandsTest {
             channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
         for (String command : List.of("show", "check")) {
-            assertThat(ok("ring", command, "orders").out())
-                    .contains("the retired queue q1 has 1 message and no consumer");
+            await().untilAsserted(() -> assertThat(ok("ring", command, "orders").out())
+                    .contains("queue 'q1' (stranded)", "has 1 message and no consumer"));
             JsonNode json = new ObjectMapper()
                     .readTree(ok("ring", command, "orders", "--format", "json").out());
             assertThat(json.at("/stranded/0/messages").asInt()).isOne();
         }
         ok("ring", "drain", "orders", "q1", "--move", "--yes");
-        assertThat(ok("ring", "show", "orders").out()).doesNotContain("retired queue");
+        assertThat(ok("ring", "show", "orders").out()).doesNotContain("stranded");
     }
 
     @Test
@@ -134,13 +135,11 @@ class ManagementCommandsTest {
             channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         }
 
-        assertThat(ok("ring", "show", "orders").out())
-                .contains("q1 has 1 message and no consumer. It does not expire until it is empty.");
+        await().untilAsserted(() -> assertThat(ok("ring", "show", "orders").out())
+                .contains("has 1 message and no consumer. It does not expire until it is empty."));
 
         ok("ctl", "clear_policy", "expiry");
-        assertThat(ok("ring", "show", "orders").out())
-                .contains("q1 has 1 message")
-                .doesNotContain("expire");
+        assertThat(ok("ring", "show", "orders").out()).contains("has 1 message").doesNotContain("expire");
     }
 
     @Test

@@ -86,16 +86,17 @@ class OrderedRingOperationsTest {
     @Test
     void ringWaitsAreEstimatedShownAndReleased() throws Exception {
         await().untilAsserted(() -> assertThat(ring("preview x new=1").out())
-                .contains("wait until old has settled 3 messages", "settled nothing recently. Waits have no timeout"));
+                .contains("wait until old has settled 3 messages", "settled nothing recently."));
         ring("set x old=0 new=1 --yes");
         publish(1);
         ring("set x new=0 third=1 --yes");
         channel.basicGet("old", true);
 
-        await().untilAsserted(() -> assertThat(ring("show x").out())
-                .contains(
-                        "new waits for old to settle 2 messages from before epoch 3\n",
-                        "third waits for new to settle 1 message from before epoch 5; it waits for an earlier change"));
+        await().untilAsserted(
+                        () -> assertThat(ring("show x").out())
+                                .contains(
+                                        "moved to new wait for old to settle 2 messages from before epoch 3\n",
+                                        "moved to third wait for new to settle 1 message from before epoch 5; it waits for an earlier change"));
         assertThat(Api.json(ring("show x --format json").out()).at("/waits/0")).isEqualTo(Api.json("""
                 {"queues": ["new"], "waits_for": "old", "epoch": 3, "messages": 2, "chained": false}"""));
         assertThat(metrics())
@@ -201,17 +202,6 @@ class OrderedRingOperationsTest {
         ring("release x");
 
         assertThat(api.get("queues/%2F/elastic").json().has("waits_for_rings")).isFalse();
-    }
-
-    @Test
-    void aFullQueueSaysThatItAppliesBackpressure() throws Exception {
-        channel.queueDeclare("short", true, false, false, Map.of("x-max-length", 1));
-        ring("set x old=0 short=1 --yes");
-
-        publish(2);
-
-        await().untilAsserted(() ->
-                assertThat(ring("show x").out()).contains("backpressure on publishers until the wait ends: short"));
     }
 
     @Test

@@ -233,11 +233,11 @@ class RingOutageTest {
         void aChangeThatMovesKeysToADownQueueWarns() {
             String warning = "this moves 50.0% of all keys to destinations that are down: spare (on n3)";
             CommandLineRun preview = run("ring preview orders spare=4 --format json");
-            assertThat(preview.err()).contains(warning);
+            assertThat(preview.out()).contains(warning);
             assertThat(Api.json(preview.out()).path("moved_to_down").asDouble()).isCloseTo(0.5, within(1e-9));
-            assertThat(run("ring set orders spare=4 --dry-run").err()).contains(warning);
-            assertThat(run("ring drain orders q1").err()).contains("destinations that are down: q3 (on n3)");
-            assertThat(run("ring preview orders q3=0").err()).isEmpty();
+            assertThat(run("ring set orders spare=4 --dry-run").out()).contains(warning);
+            assertThat(run("ring drain orders q1").out()).contains("destinations that are down: q3 (on n3)");
+            assertThat(run("ring preview orders q3=0").out()).doesNotContain("that are down");
 
             JsonNode change = Api.of(NODES.get(0))
                     .post(RING + "/preview", "{\"weights\":{\"spare\":4}}")

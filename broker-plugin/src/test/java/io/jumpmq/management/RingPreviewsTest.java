@@ -85,6 +85,49 @@ class RingPreviewsTest {
         return api.get("rings/%2F/x").json().path("digest").asText();
     }
 
+    private void declareLargeRing() throws Exception {
+        channel.exchangeDeclare("large", "x-consistent-hash");
+        for (int i = 0; i < 48; i++) {
+            channel.queueDeclare("q" + i, true, false, false, null);
+            channel.queueBind("q" + i, "large", "100");
+        }
+        channel.basicPublish("", "q30", null, new byte[0]);
+        channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+    }
+
+    @Test
+    void theReportsOnALargeRingBeginWithWhatMattersAndFitOnAScreen() throws Exception {
+        declareLargeRing();
+        api.put("queues/%2F/q40/pause", "{}");
+
+        List<String> shown = ring("show large").out().lines().toList();
+        assertThat(shown).hasSizeLessThan(30);
+        assertThat(shown.get(1)).startsWith("WARNING: an operator has paused q40");
+        assertThat(String.join("\n", shown))
+                .containsPattern("\nq0, q1, q2, q3, q4 and 4\\d more +100 +2.1%")
+                .containsPattern("consumers\n(q\\d+ .*\n){5}and 43 more destinations")
+                .containsPattern("\nq30 .* running +1 ");
+
+        List<String> change =
+                ring("preview large q30=0 q7=900 --minimal").out().lines().toList();
+        assertThat(change).hasSizeLessThan(50);
+        assertThat(change.get(2)).endsWith("of all keys move");
+        assertThat(String.join("\n", change))
+                .containsSubsequence("this strands 1 message", "destination", "\nq7 ", "\nq30 ", "Commands");
+    }
+
+    @Test
+    void aChangeThatStrandsMessagesAsksAtATerminalHoweverFewKeysMove() throws Exception {
+        declareLargeRing();
+        String command = "ring set large q30=0 --uri http://127.0.0.1:" + broker.managementPort();
+
+        CommandLineRun refused = CommandLineRun.answering("n", command.split(" "));
+
+        assertThat(refused.err()).contains("and strand 1 message?");
+        assertThat(refused.code()).isOne();
+        assertThat(ring("set large q30=0").out()).contains("this strands 1 message", "Done");
+    }
+
     @Test
     void aPreviewWarnsThatScalingAllWeightsMovesKeysNeedlessly() {
         assertThat(preview("x", "\"a\": 10, \"b\": 10").path("moved_minimum").numberValue())
@@ -216,8 +259,8 @@ class RingPreviewsTest {
         channel.basicPublish("", "b", null, new byte[0]);
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
 
-        assertThat(ring("revert ordered --yes").out()).contains("To stay in order, the moved keys wait");
-        assertThat(ring("show ordered").out()).contains("a waits for b");
+        assertThat(ring("revert ordered --yes").out()).contains("To stay in order, moved keys may wait");
+        assertThat(ring("show ordered").out()).contains("moved to a wait for b");
     }
 
     @Test

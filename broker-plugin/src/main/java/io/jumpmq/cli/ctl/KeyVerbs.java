@@ -8,6 +8,7 @@ import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.ctl.QueuesCommand.Entry;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.management.api.queues.DeadLetterWarning;
 import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.List;
@@ -310,7 +311,7 @@ final class KeyVerbs {
         }
         boolean isKept = result.path("dead_lettered").asBoolean();
         int waiting = result.path(DEAD_LETTERS_WAITING).asInt();
-        String outcome = waiting > 0 ? "skipped. " + waitingDeadLetters(command, waiting) : "dead-lettered.\n";
+        String outcome = waiting > 0 ? "skipped. " + waitingDeadLetters(waiting) : "dead-lettered.\n";
         command.print(
                 ok().put("dead_lettered", isKept).put(DEAD_LETTERS_WAITING, waiting),
                 "The message was " + (isKept ? outcome : "dropped.\n"));
@@ -329,11 +330,8 @@ final class KeyVerbs {
         }
     }
 
-    static String waitingDeadLetters(QueuesCommand command, int count) {
-        return command.line(
-                "The queue still holds %s for a target that is missing, full, down or slow."
-                        + " Check the dead-letter exchange and its queues.\n",
-                Amounts.counted(count, "dead letter"));
+    static String waitingDeadLetters(int count) {
+        return DeadLetterWarning.ofWaiting(count).map(text -> text + "\n").orElse("");
     }
 
     private static void confirmDrop(Console console) {

@@ -175,7 +175,7 @@ final class StuckKeysVerbs {
         });
         if (waitingDeadLetters > 0) {
             document.put(KeyVerbs.DEAD_LETTERS_WAITING, waitingDeadLetters);
-            text.append(KeyVerbs.waitingDeadLetters(command, waitingDeadLetters));
+            text.append(KeyVerbs.waitingDeadLetters(waitingDeadLetters));
         }
         command.print(document, text.toString());
     }

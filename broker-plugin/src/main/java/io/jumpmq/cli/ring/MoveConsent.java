@@ -19,7 +19,7 @@ final class MoveConsent {
 
     /**
      * Returns whether the change may proceed, and asks the user if it moves a larger share of keys or of messages than
-     * {@code --ask-above}. Without a terminal it throws instead of asking, and only the share of keys counts, so that a
+     * {@code --ask-above}, or strands messages. Without a terminal it throws instead of asking, and only the share of keys counts, so that a
      * script's result does not depend on the current traffic. Moving a key that an operator has paused
      * always needs confirmation. {@code --yes} confirms everything.
      */
@@ -34,6 +34,9 @@ final class MoveConsent {
         } else if (traffic.movesPausedKeys()) {
             return console.confirms(
                     "Move " + Amounts.spacedPercent(keys) + " of all keys, and leave these pauses behind?");
+        } else if (traffic.strandedMessages() > 0 && console.interactive()) {
+            return console.confirms("Move " + Amounts.spacedPercent(keys) + " of all keys, and strand "
+                    + Amounts.counted(traffic.strandedMessages(), "message") + "?");
         } else if (share * 100 <= askAbove) {
             return true;
         }

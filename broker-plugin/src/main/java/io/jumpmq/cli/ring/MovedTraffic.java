@@ -55,7 +55,7 @@ final class MovedTraffic {
 
     private static MovedTraffic withoutTraffic(List<Warning> warnings) {
         return new MovedTraffic(
-                new Forecast(null, List.of(), List.of(), 0, null, List.of(), warnings), new OfFile(warnings), null);
+                new Forecast(null, List.of(), List.of(), 0, 0, null, List.of(), warnings), new OfFile(warnings), null);
     }
 
     MovedTraffic with(ScalingReport report) {
@@ -86,11 +86,15 @@ final class MovedTraffic {
 
     /** Whether the change may move a key that an operator has paused in its current queue. */
     boolean movesPausedKeys() {
-        return !PauseReport.moving(forecast).isEmpty();
+        return !forecast.movedPausedKeys().isEmpty() || forecast.movedPausedKeysOmitted() > 0;
+    }
+
+    long strandedMessages() {
+        return forecast.strandedMessages();
     }
 
     /**
-     * A line with the shares of keys and of messages, a line for each hot or paused key that moves, and an ordered
+     * A line with the shares of keys and of messages, a line for each hot key that moves, and an ordered
      * ring's expected wait.
      */
     String text(double keyShare) {
@@ -99,7 +103,7 @@ final class MovedTraffic {
 
     /**
      * Returns the end of a line that the caller has begun: the conjunction and the share of messages that move, if that
-     * is known. Further lines name the hot and paused keys that move, the nodes that have not answered, and an ordered
+     * is known. Further lines name the hot keys that move, the nodes that have not answered, and an ordered
      * ring's expected wait.
      */
     String textAfter(String conjunction) {
@@ -114,7 +118,8 @@ final class MovedTraffic {
         for (String node : forecast.unansweredNodes()) {
             text.append("node " + name(node) + " has not answered: its messages are not counted\n");
         }
-        return text + PauseReport.moving(forecast) + OrderReport.estimate(forecast.longestWait());
+        Forecast.Wait wait = forecast.longestWait();
+        return text + (wait == null ? "" : RingReport.printable(wait.description()) + "\n");
     }
 
     private static String line(Forecast.HotKey key) {

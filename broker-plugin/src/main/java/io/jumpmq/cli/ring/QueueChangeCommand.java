@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.SettingValues;
 import io.jumpmq.broker.catalog.TextValues;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.common.ExitCodes;
+import io.jumpmq.cli.common.HarmQuestion;
 import io.jumpmq.cli.common.Json;
 import io.jumpmq.cli.common.OutputOptions;
 import io.jumpmq.cli.common.OutputOptions.Style;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,7 +74,14 @@ public final class QueueChangeCommand implements Callable<Integer> {
         RingArguments.refuseEarlyOptions(RingArguments.given(spec));
         Map<String, @Nullable Object> arguments = arguments();
         Style style = output.style(Style.text);
-        JsonNode preview = broker.changeQueue(name, Map.of("arguments", arguments, "dry_run", true));
+        HarmQuestion<JsonNode> question = new HarmQuestion<>(
+                "Change the queue anyway?",
+                () -> broker.changeQueue(name, Map.of("arguments", arguments, "dry_run", true)),
+                found -> found.path("messages_dropped").asLong()
+                        + found.path("losses").size(),
+                found ->
+                        found.path("losses").valueStream().map(JsonNode::asText).collect(Collectors.joining(" ")));
+        JsonNode preview = question.preview().get();
         console.print(
                 switch (style) {
                     case text -> report(preview);
@@ -90,7 +99,7 @@ public final class QueueChangeCommand implements Callable<Integer> {
         } else if (hasLosses && !yes && !console.interactive()) {
             throw new UsageException(
                     preview.path("losses").path(0).asText() + " There is no terminal to confirm that; use --yes");
-        } else if (hasLosses && !yes && !console.confirms("Change the queue anyway?")) {
+        } else if (hasLosses && !yes && !question.isConfirmed(console, preview)) {
             return ExitCodes.NO;
         }
         broker.changeQueue(name, Map.of("arguments", arguments, "confirm", yes || hasLosses));

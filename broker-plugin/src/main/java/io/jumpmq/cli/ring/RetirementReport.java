@@ -1,10 +1,8 @@
 package io.jumpmq.cli.ring;
 
-import io.jumpmq.management.api.rings.document.AbandonedQueue;
 import io.jumpmq.management.api.rings.document.RetiringQueue;
 import io.jumpmq.management.api.rings.document.RingOrder;
 import io.jumpmq.text.Amounts;
-import java.util.List;
 import java.util.Locale;
 
 /**
@@ -19,42 +17,6 @@ final class RetirementReport {
         StringBuilder text = new StringBuilder();
         ring.retirements().forEach(one -> text.append("Retiring " + progress(one) + "\n"));
         return text.isEmpty() ? "" : "\n" + text;
-    }
-
-    /** A warning line for each retired queue in a ring's document that has received messages since. */
-    static String stranded(RingOrder ring) {
-        StringBuilder text = new StringBuilder();
-        for (RingOrder.Stranded one : ring.stranded()) {
-            text.append(String.format(
-                    Locale.ROOT,
-                    "WARNING: the retired queue %s has %s and no consumer.%s"
-                            + " 'jumpmq ring drain --move' empties it.%n",
-                    RingReport.printable(one.queue()),
-                    Amounts.counted(one.messages(), "message"),
-                    expiry(one.expiryDeferred())));
-        }
-        return text.toString();
-    }
-
-    /** A warning line for each abandoned queue in a ring's document, with the command that retires it. */
-    static String abandoned(List<AbandonedQueue> queues) {
-        StringBuilder text = new StringBuilder();
-        for (AbandonedQueue one : queues) {
-            text.append(String.format(
-                    Locale.ROOT,
-                    "WARNING: the queue %s has %s, and has had no consumer for %,d s.%s"
-                            + " Start its consumer, or retire it with: %s%n",
-                    RingReport.printable(one.queue()),
-                    Amounts.counted(one.messages(), "message"),
-                    one.milliseconds() / 1000,
-                    expiry(one.expiryDeferred()),
-                    one.command()));
-        }
-        return text.toString();
-    }
-
-    private static String expiry(boolean isDeferred) {
-        return isDeferred ? " It does not expire until it is empty." : "";
     }
 
     static String progress(RetiringQueue retirement) {

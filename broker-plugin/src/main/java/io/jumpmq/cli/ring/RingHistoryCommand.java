@@ -79,8 +79,8 @@ final class RingHistoryCommand implements Callable<Integer> {
             console.print(lines.next());
             OrderLoss lost = entry.lostOrder();
             if (lost != null) {
-                console.print(
-                        time(lost.at()) + "  " + " ".repeat(8) + "gave up order: " + OrderReport.cause(lost) + "\n");
+                console.print(time(lost.at()) + "  " + " ".repeat(8) + "gave up order: "
+                        + RingReport.printable(lost.description()) + "\n");
             }
         }
         return ExitCodes.OK;

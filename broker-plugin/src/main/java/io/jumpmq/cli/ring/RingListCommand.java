@@ -13,7 +13,6 @@ import io.jumpmq.management.http.JsonRecords;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,28 +46,23 @@ final class RingListCommand implements Callable<Integer> {
         return rings.isEmpty()
                 ? "This virtual host has no consistent-hash exchanges.\n"
                 : Column.table(
-                                rings,
-                                new Column<>("exchange", false, ring -> RingReport.printable(ring.exchange())),
-                                new Column<>("destinations", true, ring -> String.valueOf(ring.destinations())),
-                                new Column<>(
-                                        "buckets",
-                                        true,
-                                        ring -> String.valueOf(ring.head().bucketCount())),
-                                new Column<>("keys down", true, ring -> RingReport.optionalPercent(ring.downShare())),
-                                new Column<>("ordered", false, ring -> ring.ordered() ? "yes" : "no"),
-                                new Column<>("algorithm", false, RingSummary::algorithm),
-                                new Column<>(
-                                        "epoch",
-                                        true,
-                                        ring -> String.valueOf(ring.head().epoch())),
-                                new Column<>(
-                                        "digest", false, ring -> ring.head().digest()),
-                                new Column<>("backlog", true, RingListCommand::backlog),
-                                new Column<>("worst problem", false, RingListCommand::worstProblem))
-                        + rings.stream()
-                                .flatMap(ring -> ring.abandoned().stream())
-                                .map(RetirementReport::abandoned)
-                                .collect(Collectors.joining());
+                        rings,
+                        new Column<>("exchange", false, ring -> RingReport.printable(ring.exchange())),
+                        new Column<>("destinations", true, ring -> String.valueOf(ring.destinations())),
+                        new Column<>(
+                                "buckets",
+                                true,
+                                ring -> String.valueOf(ring.head().bucketCount())),
+                        new Column<>("keys down", true, ring -> RingReport.optionalPercent(ring.downShare())),
+                        new Column<>("ordered", false, ring -> ring.ordered() ? "yes" : "no"),
+                        new Column<>("algorithm", false, RingSummary::algorithm),
+                        new Column<>(
+                                "epoch",
+                                true,
+                                ring -> String.valueOf(ring.head().epoch())),
+                        new Column<>("digest", false, ring -> ring.head().digest()),
+                        new Column<>("backlog", true, RingListCommand::backlog),
+                        new Column<>("worst problem", false, RingListCommand::worstProblem));
     }
 
     private static String backlog(RingSummary ring) {

@@ -67,7 +67,6 @@ final class RingPreviewCommand implements Callable<Integer> {
         RingHealth health = ring.health(change.plan().change());
         console.print(RingReport.preview(
                 ring.title(), change, ring.nodesJson(), health, before.pinsAfter(change.weights(), false), format));
-        health.warnOf(change.plan().change(), console);
         return ExitCodes.OK;
     }
 }

@@ -48,7 +48,7 @@ final class RingReleaseCommand implements Callable<Integer> {
         } else if (queues.isEmpty()) {
             console.print("Nothing to do: no queue waits.\n");
         } else {
-            console.print("Released " + OrderReport.names(queues) + ". Moved keys may be processed out of order.\n");
+            console.print("Released " + ShortLists.names(queues) + ". Moved keys may be processed out of order.\n");
         }
         return ExitCodes.OK;
     }

@@ -27,7 +27,6 @@ final class RingReplacement {
             throws IOException {
         MovedTraffic traffic = health.forecast(change);
         console.print(RingReport.difference(change, traffic) + RingReport.pins(RingReport.PINNED_AFTERWARDS, pins));
-        health.warnOf(change, console);
         if (dryRun || (pins.isEmpty() && RingFile.digest(change.before()).equals(RingFile.digest(change.after())))) {
             return ExitCodes.OK;
         }

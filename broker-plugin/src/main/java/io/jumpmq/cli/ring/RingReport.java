@@ -21,6 +21,7 @@ import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -29,14 +30,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Rings and their changes, as text for people and as values for JSON. */
 public final class RingReport {
     private static final int BAR_WIDTH = 30;
     private static final int WIDEST_MATRIX = 8;
-    private static final int MAX_FLOWS = 20;
     private static final int LONGEST_LABEL = 40;
     static final String PINNED_AFTERWARDS = "Pinned afterwards";
     static final String NO_DESTINATION = "(none)";
@@ -46,26 +47,42 @@ public final class RingReport {
 
     static String show(String title, PinnedRing ring, RingHealth health) {
         RingState<String> state = ring.state();
-        StringBuilder text = new StringBuilder(head(title, state)).append(health.banner());
+        StringBuilder text =
+                new StringBuilder(head(title, state)).append(health.banner()).append(health.waits());
         Map<String, Integer> weights = state.weights();
         int max = weights.values().stream().mapToInt(Integer::intValue).max().orElse(1);
-        Table table = new Table().add("destination", "weight    share");
-        weights.forEach((name, weight) -> table.add(
-                cell(name),
-                String.format(Locale.ROOT, "%6d  %6s  ", weight, percent((double) weight / state.bucketCount()))
-                        + bar((double) weight / max)
-                        + health.mark(name)));
-        text.append(weights.isEmpty() ? "" : "\n" + table.text());
+        String table = ShortLists.table(
+                new Table().add("destination", "weight    share"),
+                byImportance(weights.keySet(), name -> health.mark(name).isEmpty() ? 0 : 1),
+                name -> {
+                    int weight = weights.getOrDefault(name, 0);
+                    return List.of(
+                            String.format(Locale.ROOT, "%6d  %6s  ", weight, percent(share(weights, name, state)))
+                                    + bar((double) weight / max)
+                                    + health.mark(name));
+                });
+        text.append(weights.isEmpty() ? "" : "\n" + table);
         return text.append(pins("Pinned", ring.pins())).append(health.table()).toString();
+    }
+
+    /** The destinations of a small ring keep their order. */
+    private static List<String> byImportance(Set<String> destinations, ToIntFunction<String> importance) {
+        Stream<String> all = destinations.stream();
+        return (ShortLists.isLong(destinations)
+                        ? all.sorted(Comparator.comparingInt(importance).reversed())
+                        : all)
+                .toList();
     }
 
     /** A paragraph that lists pinned weights; empty if there are none. */
     static String pins(String heading, Map<String, Integer> pins) {
-        return pins.isEmpty()
+        List<String> all = pins.entrySet().stream()
+                .map(pin -> cell(pin.getKey()) + "=" + pin.getValue())
+                .toList();
+        return all.isEmpty()
                 ? ""
-                : pins.entrySet().stream()
-                        .map(pin -> cell(pin.getKey()) + "=" + pin.getValue())
-                        .collect(Collectors.joining(", ", "\n" + heading + ": ", "\n"));
+                : "\n" + heading + ": " + (ShortLists.isLong(all) ? ShortLists.names(all) : String.join(", ", all))
+                        + "\n";
     }
 
     /** Pinned weights by their destinations' display names. */
@@ -174,10 +191,11 @@ public final class RingReport {
             String title, RingPlan<String> plan, MovedTraffic traffic, Map<String, Integer> pins, Format format) {
         return format == Format.json
                 ? Json.pretty(json(plan, traffic, pins))
-                : plan(title, plan, pins, movement(plan.change(), traffic)) + traffic.scaling();
+                : plan(title, plan, pins, summary(plan.change(), traffic), flows(plan.change())) + traffic.scaling();
     }
 
-    private static String plan(String title, RingPlan<String> plan, Map<String, Integer> pins, String movement) {
+    private static String plan(
+            String title, RingPlan<String> plan, Map<String, Integer> pins, String summary, String flows) {
         RingState<String> before = plan.change().before();
         RingState<String> after = plan.change().after();
         StringBuilder text = new StringBuilder(head(title, before));
@@ -187,12 +205,15 @@ public final class RingReport {
                     .append(pins(PINNED_AFTERWARDS, pins))
                     .toString();
         }
-        text.append("\nCommands\n");
-        plan.commands()
-                .forEach(command -> text.append("  ").append(line(command)).append('\n'));
-        return text.append('\n')
+        List<RingCommand<String>> commands = plan.commands();
+        List<RingCommand<String>> shown = ShortLists.isLong(commands) ? commands.subList(0, ShortLists.KEPT) : commands;
+        text.append(summary)
+                .append('\n')
                 .append(comparison(before, after))
-                .append(movement)
+                .append(flows)
+                .append("\nCommands\n");
+        shown.forEach(command -> text.append("  ").append(line(command)).append('\n'));
+        return text.append(ShortLists.rest(commands.size() - shown.size(), "command"))
                 .append(pins(PINNED_AFTERWARDS, pins))
                 .toString();
     }
@@ -221,7 +242,8 @@ public final class RingReport {
                         movement(plan.change(), " on JumpMQ")
                                 + movement(onRabbitMq, " on RabbitMQ, by unbinding and binding in the order given")
                                 + minimum(plan.change())
-                                + traffic.warnings())
+                                + traffic.warnings(),
+                        "")
                 + traffic.scaling();
     }
 
@@ -251,7 +273,7 @@ public final class RingReport {
         if (RingFile.digest(before).equals(RingFile.digest(after))) {
             return "Both rings route every key identically (digest " + RingFile.digest(before) + ").\n";
         }
-        return comparison(before, after) + movement(change, traffic);
+        return summary(change, traffic).stripLeading() + "\n" + comparison(before, after) + flows(change);
     }
 
     static Map<String, Object> json(RingState<String> state) {
@@ -331,29 +353,26 @@ public final class RingReport {
         Map<String, Integer> is = after.weights();
         Set<String> names = new LinkedHashSet<>(was.keySet());
         names.addAll(is.keySet());
-        double max = 0;
-        for (String name : names) {
-            max = Math.max(max, Math.max(share(was, name, before), share(is, name, after)));
-        }
-        Table table = new Table().add("destination", "weight           share");
-        for (String name : names) {
-            double then = share(is, name, after);
-            table.add(
-                    cell(name),
-                    String.format(
-                            Locale.ROOT,
-                            "%5d → %-5d  %6s → %-6s  %s",
-                            was.getOrDefault(name, 0),
-                            is.getOrDefault(name, 0),
-                            percent(share(was, name, before)),
-                            percent(then),
-                            bar(then / max)));
-        }
-        return table.text();
+        double max = names.stream()
+                .mapToDouble(name -> Math.max(share(was, name, before), share(is, name, after)))
+                .max()
+                .orElse(0);
+        return ShortLists.table(
+                new Table().add("destination", "weight           share"),
+                byImportance(names, name -> Math.abs(is.getOrDefault(name, 0) - was.getOrDefault(name, 0))),
+                name -> List.of(String.format(
+                        Locale.ROOT,
+                        "%5d → %-5d  %6s → %-6s  %s",
+                        was.getOrDefault(name, 0),
+                        is.getOrDefault(name, 0),
+                        percent(share(was, name, before)),
+                        percent(share(is, name, after)),
+                        bar(share(is, name, after) / max))));
     }
 
-    private static String movement(RingChange<String> change, MovedTraffic traffic) {
-        return "\n" + traffic.text(change.movement().total()) + minimum(change) + flows(change) + traffic.warnings();
+    /** What decides whether to make a change: the keys that move, and the warnings. */
+    private static String summary(RingChange<String> change, MovedTraffic traffic) {
+        return "\n" + traffic.text(change.movement().total()) + minimum(change) + traffic.warnings();
     }
 
     private static String minimum(RingChange<String> change) {
@@ -361,7 +380,8 @@ public final class RingReport {
     }
 
     private static String movement(RingChange<String> change, String where) {
-        return "\n" + percent(change.movement().total()) + " of all keys move" + where + "\n" + flows(change);
+        return "\n" + percent(change.movement().total()) + " of all keys move" + where + "\n"
+                + flows(change).stripLeading();
     }
 
     private static String flows(RingChange<String> change) {
@@ -375,7 +395,8 @@ public final class RingReport {
                 ordered(order, flows.stream().map(flow -> name(flow.from())).toList());
         Set<String> to =
                 ordered(order, flows.stream().map(flow -> name(flow.to())).toList());
-        return to.size() <= WIDEST_MATRIX && nameWidth(to) <= LONGEST_LABEL ? matrix(flows, from, to) : list(flows);
+        boolean fits = to.size() <= WIDEST_MATRIX && nameWidth(to) <= LONGEST_LABEL && !ShortLists.isLong(from);
+        return "\n" + (fits ? matrix(flows, from, to) : list(flows));
     }
 
     private static Set<String> ordered(Set<String> order, List<String> names) {
@@ -408,7 +429,7 @@ public final class RingReport {
 
     private static String list(List<Movement.Flow<String>> flows) {
         double max = flows.get(0).share();
-        List<Movement.Flow<String>> shown = flows.subList(0, Math.min(flows.size(), MAX_FLOWS));
+        List<Movement.Flow<String>> shown = ShortLists.isLong(flows) ? flows.subList(0, ShortLists.KEPT) : flows;
         Table table = new Table(" ").widen(0, MIN_NAME_WIDTH).widen(2, MIN_NAME_WIDTH);
         for (Movement.Flow<String> flow : shown) {
             table.add(

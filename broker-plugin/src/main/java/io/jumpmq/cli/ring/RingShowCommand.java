@@ -75,7 +75,7 @@ final class RingShowCommand implements Callable<Integer> {
         } else {
             console.print(RingReport.show(title, ring, health)
                     + health.workers()
-                    + health.waits()
+                    + health.ordering()
                     + health.traffic(observed));
         }
     }

@@ -3,7 +3,9 @@ package io.jumpmq.cli.ring;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.jumpmq.cli.common.Table;
 import io.jumpmq.management.api.rings.document.Scaling;
-import io.jumpmq.text.Amounts;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * What {@code --minimal} has made of the wanted weights, as text and as a part of a command's JSON.
@@ -13,21 +15,17 @@ import io.jumpmq.text.Amounts;
  */
 record ScalingReport(@JsonUnwrapped Scaling scaling, boolean relative, boolean repeated) {
     String text() {
-        Table table = new Table().alignRight(1).alignRight(2).add("destination", "wanted", "scaled");
-        for (Scaling.Weight one : scaling.weights()) {
-            table.add(
-                    RingReport.cell(RingFile.name(one.name())),
-                    String.valueOf(one.wanted()),
-                    String.valueOf(one.weight()));
-        }
-        return "\nWeights with --minimal\n" + table.text() + rounding(scaling.roundingError()) + repetition()
+        Map<String, List<String>> rows = new LinkedHashMap<>();
+        scaling.weights()
+                .forEach(one -> rows.put(
+                        RingFile.name(one.name()),
+                        List.of(String.valueOf(one.wanted()), String.valueOf(one.weight()))));
+        String table = ShortLists.table(
+                new Table().alignRight(1).alignRight(2).add("destination", "wanted", "scaled"),
+                rows.keySet(),
+                name -> rows.getOrDefault(name, List.of()));
+        return "\nWeights with --minimal\n" + table + scaling.description() + "\n" + repetition()
                 + MovedTraffic.warningLines(scaling.warnings());
-    }
-
-    private static String rounding(double error) {
-        return error == 0
-                ? "There is no error from rounding.\n"
-                : "The error from rounding is at most " + Amounts.percent(error) + " of a destination's share.\n";
     }
 
     private String repetition() {

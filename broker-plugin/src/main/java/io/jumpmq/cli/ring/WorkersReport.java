@@ -7,6 +7,7 @@ import io.jumpmq.management.api.rings.document.RingWorkers.Worker;
 import io.jumpmq.text.Amounts;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 
 /** The workers of a ring, as text. */
 final class WorkersReport {
@@ -17,7 +18,7 @@ final class WorkersReport {
 
     /** Describes a ring's workers, and what the user cannot see of them. */
     static String of(RingWorkers workers) {
-        return "\n" + table(workers) + gaps(workers) + note(workers);
+        return "\n" + table(workers) + remarks(workers) + note(workers);
     }
 
     private static String table(RingWorkers workers) {
@@ -56,21 +57,8 @@ final class WorkersReport {
                                 : "");
     }
 
-    private static String gaps(RingWorkers workers) {
-        StringBuilder text = new StringBuilder();
-        if (workers.connectionsOmitted() > 0) {
-            text.append(String.format(
-                    Locale.ROOT, "Further workers, which are not listed: %,d.\n", workers.connectionsOmitted()));
-        }
-        if (workers.ownConnectionsOnly()) {
-            text.append("Without the tag monitoring, you see only your own connections.\n");
-        }
-        if (!workers.unreportedNodes().isEmpty()) {
-            text.append("These nodes are silent, so their workers and queues are missing: ")
-                    .append(printable(String.join(", ", workers.unreportedNodes())))
-                    .append(".\n");
-        }
-        return text.toString();
+    private static String remarks(RingWorkers workers) {
+        return workers.remarks().stream().map(text -> printable(text) + "\n").collect(Collectors.joining());
     }
 
     private static String note(RingWorkers workers) {

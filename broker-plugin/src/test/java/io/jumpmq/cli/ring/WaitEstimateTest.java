@@ -19,7 +19,7 @@ class WaitEstimateTest {
     @CsvSource(delimiter = '|', textBlock = """
             600  | 50  | for about 12 s, until a has settled 600 messages.
             0    | 0   | for less than a second.
-            600  | 0   | has settled nothing recently. A wait times out after 30,000 ms
+            600  | 0   | has settled nothing recently.
             null | 0   | That queue is down.
             """)
     void theEstimatedWaitIsThatOfTheSlowestQueueThatLosesKeys(String messages, int rate, String expected)

@@ -18,6 +18,7 @@ import io.jumpmq.management.http.Fields;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.http.Routes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -100,8 +101,8 @@ public final class BulkKeyResources {
             }
         }
         List<String> finished = results.stream().map(Supplier::get).toList();
-        return Answer.of(
-                Map.of("results", finished, DeadLetterOutlook.WAITING, DeadLetterOutlook.countWaiting(leader)));
+        return DeadLetterOutlook.answer(
+                "results", finished, leader, Collections.frequency(finished, "dead_letter_unconfirmed"));
     }
 
     private static List<Seen> seen(QueueRecord queue, Fields body) {

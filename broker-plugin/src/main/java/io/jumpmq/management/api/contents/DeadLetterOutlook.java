@@ -10,12 +10,13 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.stats.QueueFigures;
 import io.jumpmq.broker.queue.stored.DeathReason;
+import io.jumpmq.management.api.queues.DeadLetterWarning;
+import io.jumpmq.management.http.Answer;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /** Tells what becomes of skipped messages: whether their dead letters would be dropped, and how many still wait. */
 final class DeadLetterOutlook {
-    /** The field of a skip's answer that has the result of {@link #countWaiting}. */
-    static final String WAITING = "dead_letters_waiting";
-
     private DeadLetterOutlook() {}
 
     /** Whether a queue would receive a message's dead letter now, or the dead letter would wait until one does. */
@@ -46,10 +47,19 @@ final class DeadLetterOutlook {
                                 > settings.maxLengthBytes().orElse(Long.MAX_VALUE));
     }
 
-    /** Counts the dead letters that a queue holds, if one of their targets fails. Otherwise they are merely in flight. */
-    static int countWaiting(QueueLeader leader) {
-        return leader.deadLettersFailSinceMillis() == Long.MAX_VALUE
-                ? 0
-                : leader.figures().dead();
+    /**
+     * A skip's answer: this field, and the dead letters that the queue holds if one of their targets fails. Otherwise they are
+     * merely in flight.
+     *
+     * @param unconfirmed the number of this skip's dead letters that no target has confirmed
+     */
+    static Answer answer(String field, Object value, QueueLeader leader, int unconfirmed) {
+        boolean fails = leader.deadLettersFailSinceMillis() != Long.MAX_VALUE;
+        int waiting = Math.max(unconfirmed, fails ? leader.figures().dead() : 0);
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put(field, value);
+        document.put("dead_letters_waiting", waiting);
+        DeadLetterWarning.ofWaiting(waiting).ifPresent(text -> document.put("warning", text));
+        return Answer.of(document);
     }
 }

@@ -16,6 +16,7 @@ import io.jumpmq.management.api.common.KeyFields;
 import io.jumpmq.management.api.common.LeaderRequests;
 import io.jumpmq.management.api.common.QueueSelection;
 import io.jumpmq.management.api.common.Sequences;
+import io.jumpmq.management.api.queues.DeadLetterWarning;
 import io.jumpmq.management.api.queues.PauseResources;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -71,6 +72,8 @@ public final class KeyResources {
         List<StuckKey> page = stuck.oldestFirst().stream().skip(offset).toList();
         Map<String, Object> document = document(queue, new StuckKeys(stuck.total(), page));
         document.put("postponed", leaders.leaderOf(queue).keys().figures().postponedKeys());
+        DeadLetterWarning.of(call.visibleVhost(), queue.settings())
+                .ifPresent(text -> document.put("dead_letter_warning", text));
         return Answer.of(document);
     }
 
@@ -168,11 +171,8 @@ public final class KeyResources {
         if (!mayDrop || outcome != Outcome.DEAD_LETTER_DROPPED) {
             requireSuccess(outcome, queue, body);
         }
-        return Answer.of(Map.of(
-                "dead_lettered",
-                outcome != Outcome.DEAD_LETTER_DROPPED,
-                DeadLetterOutlook.WAITING,
-                Math.max(outcome == Outcome.DEAD_LETTER_UNCONFIRMED ? 1 : 0, DeadLetterOutlook.countWaiting(leader))));
+        int unconfirmed = outcome == Outcome.DEAD_LETTER_UNCONFIRMED ? 1 : 0;
+        return DeadLetterOutlook.answer("dead_lettered", outcome != Outcome.DEAD_LETTER_DROPPED, leader, unconfirmed);
     }
 
     private void requireSuccess(Outcome outcome, QueueRecord queue, Fields body) {

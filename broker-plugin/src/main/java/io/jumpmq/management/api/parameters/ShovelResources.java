@@ -46,12 +46,16 @@ public final class ShovelResources {
     private final Function<Call, List<ScatterGather.Part>> statuses;
     private final Function<Call, List<ScatterGather.Part>> pausedSources;
     private final Function<Call, List<ScatterGather.Part>> restarts;
+    private final Function<Call, List<ScatterGather.Part>> backlogs;
 
     public ShovelResources(Node node, ScatterGather gathering) {
         this.node = node;
         this.statuses = gathering.each(STATUSES, this::ownStatuses);
         this.pausedSources = gathering.each("paused shovel sources", this::ownPausedSources);
         this.restarts = gathering.each("restart shovel", this::restartOwn);
+        this.backlogs = gathering.each(
+                "shovel backlogs",
+                call -> BufferedMessages.part(node, call.isMonitor() ? selected(call) : List.of(changeable(call))));
     }
 
     public void addTo(Routes routes) {
@@ -59,6 +63,7 @@ public final class ShovelResources {
         routes.get("/shovels", this::list)
                 .get("/shovels/{vhost}", this::list)
                 .get(one, this::show)
+                .get(one + "/deletion", this::previewDeletion)
                 .delete(one, this::delete)
                 .delete(one + "/restart", this::restart);
     }
@@ -115,6 +120,24 @@ public final class ShovelResources {
         return given instanceof List ? uris : uris.get(0);
     }
 
+    private static Shovel changeable(Call call) {
+        return named(call, ManagedVhosts.requireChangeable(call));
+    }
+
+    private Answer previewDeletion(Call call) {
+        Shovel shovel = changeable(call);
+        BufferedMessages buffered = buffered(call, List.of(shovel));
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        document.put("backlog", buffered.count(shovel));
+        document.put("description", buffered.describeDeletion(shovel));
+        return Answer.of(document);
+    }
+
+    private BufferedMessages buffered(Call call, List<Shovel> shovels) {
+        boolean hasBuffers = shovels.stream().anyMatch(shovel -> shovel.sourceExchange() != null);
+        return new BufferedMessages(node, hasBuffers ? backlogs.apply(call.withoutQuery()) : List.of());
+    }
+
     /** Deletes a shovel. As in RabbitMQ, deleting a missing one succeeds. */
     private Answer delete(Call call) {
         Command deletion =
@@ -145,7 +168,7 @@ public final class ShovelResources {
     }
 
     private Answer restartOwn(Call call) {
-        Shovel shovel = named(call, ManagedVhosts.requireChangeable(call));
+        Shovel shovel = changeable(call);
         ShovelWorkers workers = node.broker().shovels();
         boolean isOwn = workers.status(shovel) != null;
         workers.restart(shovel);
@@ -158,10 +181,12 @@ public final class ShovelResources {
         notePausedSources(call, reported.values());
         State state = parts.stream().allMatch(part -> part.from().isReachable()) ? State.STARTING : State.TERMINATED;
         Status unreported = new Status(state, NO_NODE, "", node.clock().nowMillis(), 0, 0, 0, 0, OptionalLong.empty());
+        BufferedMessages buffered = buffered(call, shovels);
         List<Map<String, @Nullable Object>> documents = new ArrayList<>();
         for (Shovel shovel : shovels) {
             Map<String, @Nullable Object> document = Objects.requireNonNullElseGet(
                     reported.get(key(shovel.vhost(), shovel.name())), () -> document(shovel, unreported, ""));
+            document.put("backlog", buffered.count(shovel));
             document.put("permitted", ManagedVhosts.mayChange(call, shovel.vhost()));
             documents.add(document);
         }

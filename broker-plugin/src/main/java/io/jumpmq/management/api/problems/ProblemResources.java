@@ -35,6 +35,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -241,8 +242,14 @@ public final class ProblemResources {
                         && !ProblemKind.REQUESTS_REFUSED.text().equals(row.get("kind"))));
     }
 
-    private static void addShovel(
-            FirstItems<Map<String, @Nullable Object>> rows, Map<String, @Nullable Object> shovel) {
+    private boolean retries(String vhost, String name) {
+        return Optional.ofNullable(node.broker().catalog().vhost(vhost))
+                .map(found -> found.shovel(name))
+                .filter(shovel -> shovel.settings().reconnectDelaySeconds() > 0)
+                .isPresent();
+    }
+
+    private void addShovel(FirstItems<Map<String, @Nullable Object>> rows, Map<String, @Nullable Object> shovel) {
         String vhost = String.valueOf(shovel.get("vhost"));
         String name = String.valueOf(shovel.get("name"));
         String reason = String.valueOf(shovel.get("reason"));
@@ -252,7 +259,9 @@ public final class ProblemResources {
         if ("terminated".equals(shovel.get("state"))) {
             rows.add(problem.is(ProblemKind.SHOVEL_STOPPED, ageMillis, "The shovel has stopped: " + cause)
                     .next(
-                            "Restart the shovel once you have removed that cause.",
+                            retries(vhost, name)
+                                    ? "Remove that cause. The shovel retries by itself, and a restart only makes it try at once."
+                                    : "Restart the shovel once you have removed that cause.",
                             new NextCommand("ctl restart_shovel", vhost, name).needing(Needs.VHOST_ACCESS)));
         } else if ("flow".equals(shovel.get("state")) && ageMillis >= Problem.WAIT_MILLIS) {
             rows.add(problem.is(ProblemKind.SHOVEL_WAITING, ageMillis, "The shovel waits: " + cause)

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueArguments;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.elastic.keys.MessageKeys;
 import io.jumpmq.broker.queue.settings.DeduplicationSettings;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
@@ -31,12 +32,15 @@ final class QueueChangePreview {
     /** What the queue has now, as its leader reports it. */
     record Contents(long ready, long readyBytes, long deadLetters, long consumers, long pausedKeys) {}
 
+    private final VirtualHost vhost;
     private final QueueRecord before;
     private final QueueRecord after;
     private final Contents contents;
     private final int defaultDeliveryLimit;
 
-    QueueChangePreview(QueueRecord before, QueueRecord after, Contents contents, int defaultDeliveryLimit) {
+    QueueChangePreview(
+            VirtualHost vhost, QueueRecord before, QueueRecord after, Contents contents, int defaultDeliveryLimit) {
+        this.vhost = vhost;
         this.before = before;
         this.after = after;
         this.contents = contents;
@@ -87,6 +91,18 @@ final class QueueChangePreview {
 
     private List<String> notes() {
         List<String> notes = new ArrayList<>();
+        if (after.settings().overflow() != QueueSettings.Overflow.DROP_HEAD
+                && isFull(after.settings())
+                && !isFull(before.settings())) {
+            notes.add(String.format(
+                    Locale.ROOT,
+                    "Warning: the backlog has already reached the new length limit, so the queue refuses new messages at once (ready messages: %,d).",
+                    contents.ready));
+        }
+        if (!Objects.equals(
+                before.settings().deadLetterExchange(), after.settings().deadLetterExchange())) {
+            DeadLetterWarning.of(vhost, after.settings()).ifPresent(text -> notes.add("Warning: " + text));
+        }
         if (sorts()) {
             notes.add(String.format(
                     Locale.ROOT,
@@ -146,7 +162,10 @@ final class QueueChangePreview {
             losses.add(String.format(
                     Locale.ROOT,
                     "The length limit %s the oldest messages at once: %s%,d of %,d.",
-                    next.deadLetterExchange() == null ? "drops" : "dead-letters",
+                    next.deadLetterExchange() == null
+                                    || DeadLetterWarning.of(vhost, next).isPresent()
+                            ? "drops"
+                            : "dead-letters",
                     excessBytes() > 0 ? "about " : "",
                     overflow(),
                     contents.ready));
@@ -207,6 +226,11 @@ final class QueueChangePreview {
         }
         long bySize = (long) Math.ceil((double) excessBytes() * contents.ready / Math.max(1, contents.readyBytes));
         return Math.max(bySize, contents.ready - next.maxLength().orElse(contents.ready));
+    }
+
+    private boolean isFull(QueueSettings settings) {
+        return contents.ready >= settings.maxLength().orElse(Long.MAX_VALUE)
+                || contents.readyBytes >= settings.maxLengthBytes().orElse(Long.MAX_VALUE);
     }
 
     private long excessBytes() {

@@ -81,7 +81,11 @@ public final class QueueChangeResources {
         call.authorization(call.vhost()).requireQueueDeclaration(queue.name(), after.arguments());
 
         QueueChangePreview preview = new QueueChangePreview(
-                queue, after, contents(call), call.broker().queues().defaultDeliveryLimit());
+                call.vhost(),
+                queue,
+                after,
+                contents(call),
+                call.broker().queues().defaultDeliveryLimit());
         Map<String, @Nullable Object> document = preview.document();
         List<String> losses = preview.losses();
         boolean isConfirmed = body.truth("confirm", false);

@@ -8,6 +8,7 @@ import io.jumpmq.management.api.rings.document.HeldKeys;
 import io.jumpmq.management.api.rings.document.KeyTraffic;
 import io.jumpmq.management.api.rings.document.RingOrder;
 import io.jumpmq.ring.RingChange;
+import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -52,8 +54,10 @@ public final class RingForecast<D> {
     /**
      * Computes the forecast. To estimate the share of messages that move, it looks up each hot key's old and new destination. For the
      * other messages it assumes the share of keys that move.
+     *
+     * @param isReadable whether the user may see the keys of the queue with this name
      */
-    public Forecast of(KeyTraffic keys, RingOrder order, HeldKeys held) {
+    public Forecast of(KeyTraffic keys, RingOrder order, HeldKeys held, Predicate<String> isReadable) {
         List<Forecast.HotKey> movedKeys = new ArrayList<>();
         double moved = 0;
         double others = 1;
@@ -78,14 +82,24 @@ public final class RingForecast<D> {
         }
         moved += Math.max(0, others) * change.movement().total();
         List<Forecast.PausedKey> paused = movedPausedKeys(change, held.pausedKeys(), names, this::plainName);
+        List<Forecast.PausedKey> listed = paused.stream()
+                .limit(MAX_PAUSED_KEYS)
+                .map(key -> isReadable.test(key.queue()) ? key : key.hidden())
+                .toList();
+        int omitted = paused.size() - listed.size() + held.pausedKeysOmitted();
+        RingWarnings<D> warnings = new RingWarnings<>(change, names);
         return new Forecast(
                 isKnown ? Double.valueOf(Math.min(1, moved)) : null,
                 movedKeys,
-                paused.stream().limit(MAX_PAUSED_KEYS).toList(),
-                Math.max(0, paused.size() - MAX_PAUSED_KEYS) + held.pausedKeysOmitted(),
+                listed,
+                omitted,
+                warnings.strandedMessages(states, retiring),
                 order.ordered() ? longestWait(order.timeoutMillis()) : null,
                 keys.unansweredNodes(),
-                new RingWarnings<>(change, names).ofExchange(states, retiring, order.ordered()));
+                Stream.concat(
+                                RingWarnings.ofPausedKeys(listed, omitted),
+                                warnings.ofExchange(states, retiring, order.ordered()).stream())
+                        .toList());
     }
 
     private String plainName(D destination) {
@@ -155,7 +169,22 @@ public final class RingForecast<D> {
                 awaited.stream()
                         .filter(one -> one.lacksConsumers() && one.backlog() > 0)
                         .map(one -> one.name().destination())
-                        .toList());
+                        .toList(),
+                describeWait(slowest, seconds));
+    }
+
+    private static String describeWait(DestinationState slowest, double seconds) {
+        Long messages = slowest.messages();
+        String wait = "To stay in order, moved keys may wait ";
+        String until = "until " + slowest.name().destination() + " has settled "
+                + (messages == null ? "its messages" : Amounts.counted(messages, "message")) + ".";
+        if (!Double.isFinite(seconds)) {
+            return wait + until + " That queue " + (messages == null ? "is down." : "has settled nothing recently.");
+        }
+        return wait
+                + (seconds < 1
+                        ? "for less than a second."
+                        : "for about " + Amounts.count(Math.round(seconds)) + " s, " + until);
     }
 
     /**

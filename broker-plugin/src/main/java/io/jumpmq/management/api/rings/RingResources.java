@@ -39,11 +39,13 @@ import io.jumpmq.security.Permission.Operation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -284,8 +286,8 @@ public final class RingResources {
         RingChange<RingMember> change =
                 Rings.plan(vhost, call.at("exchange"), weights).change();
         Record preview = fields.truth(MinimalChange.FIELD, false)
-                ? MinimalPreview.of(call, change, scaled -> preview(call, scaled))
-                : preview(call, change);
+                ? MinimalPreview.of(call, change, scaled -> preview(call, scaled, Set.of()))
+                : preview(call, change, fields.truth("retire", false) ? leaving(change) : Set.of());
         return Answer.of(JsonRecords.write(preview));
     }
 
@@ -296,12 +298,18 @@ public final class RingResources {
         RingMemory.reserveRuns(call, earlier);
         RingMemory.reserveBuckets(call, earlier.bucketCount());
         RingState<RingMember> restored = Rings.restored(vhost, call.at("exchange"), Rings.array(earlier));
-        return Answer.of(JsonRecords.write(preview(call, new RingChange<>(router.state(), restored))));
+        return Answer.of(JsonRecords.write(preview(call, new RingChange<>(router.state(), restored), Set.of())));
     }
 
-    private ChangeDocument preview(Call call, RingChange<RingMember> change) {
+    private static Set<RingMember> leaving(RingChange<RingMember> change) {
+        Set<RingMember> leaving = new HashSet<>(change.before().weights().keySet());
+        leaving.removeAll(change.after().weights().keySet());
+        return leaving;
+    }
+
+    private ChangeDocument preview(Call call, RingChange<RingMember> change, Set<RingMember> retiring) {
         RingMemory.reserveFlows(call, change);
-        return status.change(call, change, pauses.before(call, change));
+        return status.change(call, change, pauses.before(call, change), retiring);
     }
 
     private static Answer export(Call call, RingState<RingMember> state, List<Command.Weight> pins) {
@@ -442,7 +450,7 @@ public final class RingResources {
             call.awaitAll();
         }
         return Answer.of(JsonRecords.write(new ChangeDocument.Applied(
-                status.change(call, change, pauses.survey(call)),
+                status.change(call, change, pauses.survey(call), Set.of()),
                 RingAgreement.of(call, views.apply(call.withoutBody())))));
     }
 

@@ -124,19 +124,24 @@ final class RingStatus {
                 RingDocuments.pins(call.visibleVhost(), exchange.name()),
                 workers.in(parts, exchange),
                 StartupQueues.in(parts),
-                warnings(call, exchange, deadEnds),
+                Stream.of(
+                                StatusWarnings.ofDestinations(destinations),
+                                warnings(call, exchange, deadEnds),
+                                StatusWarnings.ofLostOrder(ordering.lostOrder()),
+                                StatusWarnings.ofPauses(held))
+                        .flatMap(Function.identity())
+                        .toList(),
                 ignoredSettings(exchange));
     }
 
-    private static List<Warning> warnings(Call call, ExchangeRecord ring, RingDeadEnds deadEnds) {
+    private static Stream<Warning> warnings(Call call, ExchangeRecord ring, RingDeadEnds deadEnds) {
         return Stream.of(
                         deadEnds.warnings(showsKeys(call)),
                         UndoneWeight.on(call.visibleVhost(), ring).stream().map(UndoneWeight::warning),
                         FlappingWeight.on(ring, System.currentTimeMillis()).stream()
                                 .map(FlappingWeight::warning),
                         NestedRing.starvedBy(ring).map(NestedRing::warning))
-                .flatMap(Function.identity())
-                .toList();
+                .flatMap(Function.identity());
     }
 
     private Optional<List<StatusDocument.Ignored>> ignoredSettings(ExchangeRecord ring) {
@@ -146,16 +151,25 @@ final class RingStatus {
         return all.isEmpty() ? Optional.empty() : Optional.of(all);
     }
 
-    /** Describes a change, with its effect on the ring's traffic and backlogs. */
-    ChangeDocument change(Call call, RingChange<RingMember> change, RingPauses.Survey survey) {
+    /**
+     * Describes a change, with its effect on the ring's traffic and backlogs.
+     *
+     * @param retiring the queues whose backlogs move with their keys
+     */
+    ChangeDocument change(
+            Call call, RingChange<RingMember> change, RingPauses.Survey survey, Set<RingMember> retiring) {
         Call plain = call.withoutQuery().withoutBody();
         KeyTraffic keys = new RingTraffic(counts.apply(plain), change.before()).document(change.before());
         Forecast forecast = new RingForecast<>(
                         change,
                         member -> Documents.name(member.destination()),
                         states(plain, change.weights().keySet()),
-                        Set.of())
-                .of(keys, order.document(plain), new HeldKeys(survey.keys(), 0));
+                        retiring)
+                .of(
+                        keys,
+                        order.document(plain),
+                        new HeldKeys(survey.keys(), 0),
+                        queue -> RingPauses.mayRead(call, queue));
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
         return RingDocuments.change(
                 change,
@@ -173,17 +187,16 @@ final class RingStatus {
                         keys.hotKeys().stream().map(KeyTraffic.HotKey::hidden).toList());
     }
 
-    /** Hides the keys that the user may not read, and adds the warnings that only the broker's objects reveal. */
+    /** Hides the hot keys that the user may not read, and adds the warnings that only the broker's objects reveal. */
     private static Forecast visible(Call call, Forecast forecast, Stream<Warning> further) {
         return new Forecast(
                 forecast.movedMessageShare(),
                 forecast.movedHotKeys().stream()
                         .map(key -> showsKeys(call) ? key : key.hidden())
                         .toList(),
-                forecast.movedPausedKeys().stream()
-                        .map(key -> RingPauses.mayRead(call, key.queue()) ? key : key.hidden())
-                        .toList(),
+                forecast.movedPausedKeys(),
                 forecast.movedPausedKeysOmitted(),
+                forecast.strandedMessages(),
                 forecast.longestWait(),
                 forecast.unansweredNodes(),
                 Stream.concat(forecast.warnings().stream(), further).toList());

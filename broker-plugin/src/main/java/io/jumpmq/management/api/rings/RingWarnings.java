@@ -3,20 +3,25 @@ package io.jumpmq.management.api.rings;
 import static io.jumpmq.text.Amounts.percent;
 
 import io.jumpmq.management.api.rings.document.DestinationState;
+import io.jumpmq.management.api.rings.document.Forecast;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.ScaledWeights;
+import io.jumpmq.text.Amounts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an operator should know before a ring change. The HTTP API and the command line give the same warnings.
@@ -109,16 +114,30 @@ public final class RingWarnings<D> {
         Stream<D> gaining = change.movement().gaining().stream();
         add(all, "no_consumers", gaining.filter(hasNoConsumers), "keys move to queues without consumers: ");
 
-        ToLongFunction<D> backlog = one -> Optional.ofNullable(states.get(one))
-                .map(DestinationState::backlog)
-                .orElse(0L);
-        Stream<D> leaving = whose(weight -> weight.after() == 0).filter(one -> !retiring.contains(one));
-        add(
-                all,
-                "stranded",
-                leaving.filter(hasNoConsumers).filter(one -> backlog.applyAsLong(one) > 0),
-                "these queues leave the ring with a backlog and without consumers: ");
-
+        ToLongFunction<D> backlog = one -> backlog(states, one);
+        Predicate<D> isDown = having(states, state -> RingReachability.DOWN.equals(state.state()));
+        List<DestinationState> down = change.movement().gaining().stream()
+                .filter(isDown)
+                .flatMap(one -> Stream.ofNullable(states.get(one)))
+                .toList();
+        if (!down.isEmpty()) {
+            double share = change.movement().shareTo(one -> one != null && isDown.test(one));
+            all.add(new Warning(
+                    "moved_to_down",
+                    "this moves " + percent(share) + " of all keys to destinations that are down: " + withNodes(down)));
+        }
+        long messages = strandedMessages(states, retiring);
+        if (messages > 0) {
+            all.add(
+                    new Warning(
+                            "stranded",
+                            "this strands " + Amounts.counted(messages, "message")
+                                    + ", because these queues leave the ring with a backlog and without consumers: "
+                                    + list(stranded(states, retiring).map(names))
+                                    + (change.after().bucketCount() == 0
+                                            ? ""
+                                            : ". To move the messages too, retire the queues with 'jumpmq ring drain --move'")));
+        }
         if (!isOrdered) {
             List<D> losing = losing(change).stream()
                     .filter(one -> !retiring.contains(one))
@@ -146,6 +165,55 @@ public final class RingWarnings<D> {
         add(all, "pinned", pinned, "these destinations stay pinned, so a bind will not change their new weights: ");
         all.addAll(retiring.isEmpty() ? ofBuckets() : ofBuckets("")); // A retirement cannot scale the other weights.
         return all;
+    }
+
+    /** The messages in the queues that leave the ring without consumers. */
+    long strandedMessages(Map<D, DestinationState> states, Set<D> retiring) {
+        return stranded(states, retiring).mapToLong(one -> backlog(states, one)).sum();
+    }
+
+    private Stream<D> stranded(Map<D, DestinationState> states, Set<D> retiring) {
+        return whose(weight -> weight.after() == 0)
+                .filter(one -> !retiring.contains(one))
+                .filter(having(states, state -> state.lacksConsumers() && state.backlog() > 0));
+    }
+
+    private long backlog(Map<D, DestinationState> states, D destination) {
+        DestinationState state = states.get(destination);
+        return state == null ? 0 : state.backlog();
+    }
+
+    /** @param omitted the number of further paused keys, which have not been examined or listed */
+    static Stream<Warning> ofPausedKeys(List<Forecast.PausedKey> keys, int omitted) {
+        String named = list(keys.stream()
+                .map(key -> pausedKey(key.key(), key.hex(), key.queue())
+                        + (key.certain()
+                                ? " moves to " + Objects.requireNonNullElse(key.to(), "no queue")
+                                : " may move")));
+        String more = omitted == 0 ? "" : Amounts.counted(omitted, "unlisted paused key") + " may move";
+        String all = named + (named.isEmpty() || more.isEmpty() ? "" : ", and ") + more;
+        return all.isEmpty()
+                ? Stream.empty()
+                : Stream.of(new Warning(
+                        "paused_keys",
+                        all + ". A pause does not follow its key: the new queue delivers the key's later messages"));
+    }
+
+    static String pausedKey(@Nullable String key, @Nullable String hex, String queue) {
+        return "paused key " + (key != null ? key : "--hex " + hex) + " of " + queue;
+    }
+
+    /** Lists the first few of these destinations, and the nodes of all. */
+    static String withNodes(List<DestinationState> destinations) {
+        String nodes = destinations.stream()
+                .flatMap(one -> Stream.ofNullable(one.node()))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", "));
+        return list(destinations.stream()
+                        .map(one -> (one.name().isExchange() ? "exchange " : "")
+                                + one.name().destination()))
+                + (nodes.isEmpty() ? "" : " (on " + nodes + ")");
     }
 
     private Predicate<D> having(Map<D, DestinationState> states, Predicate<DestinationState> condition) {

@@ -79,6 +79,8 @@ public record UndoneWeight(ExchangeRecord ring, RingWeight set, int weight) {
         return new Problem(Documents.kind(set.kind()), ring.vhost(), set.destination())
                 .is(ProblemKind.WEIGHT_UNDONE, change == null ? null : nowMillis - change.atMillis(), cause)
                 .with("exchange", ring.name())
+                .with("weight", weight)
+                .with("undone_weight", set.weight())
                 .next(advice(binder) + ". " + acceptance(), command(binder));
     }
 

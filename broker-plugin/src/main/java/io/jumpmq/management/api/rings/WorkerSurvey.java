@@ -129,6 +129,6 @@ final class WorkerSurvey {
                         .orElse(null)
                 : null;
         return Optional.of(new RingWorkers(
-                weights.size(), shares.listed(), shares.omitted(), !call.isMonitor(), unreported, note));
+                weights.size(), spread.size(), shares.listed(), shares.omitted(), !call.isMonitor(), unreported, note));
     }
 }

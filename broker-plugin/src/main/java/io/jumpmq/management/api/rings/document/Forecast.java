@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The part of a change's document that estimates its effect on the ring's traffic.
  *
  * @param movedMessageShare null if there has been no traffic, or its hot keys are hidden from the user
+ * @param strandedMessages the backlog of the queues that leave the ring without consumers
  * @param longestWait null unless an ordered ring would wait
  */
 public record Forecast(
@@ -16,6 +17,7 @@ public record Forecast(
         List<HotKey> movedHotKeys,
         List<PausedKey> movedPausedKeys,
         int movedPausedKeysOmitted,
+        long strandedMessages,
         @JsonProperty("wait") @Nullable Wait longestWait,
         List<String> unansweredNodes,
         List<Warning> warnings) {
@@ -56,11 +58,13 @@ public record Forecast(
      * @param seconds null if the queue is down or settles nothing
      * @param timeout the ring's timeout in milliseconds; 0 if it has none
      * @param withoutConsumers all queues that lose keys, and have a backlog and no consumer
+     * @param description the estimate in words
      */
     public record Wait(
             String queue,
             @Nullable Long messages,
             @Nullable Double seconds,
             long timeout,
-            List<String> withoutConsumers) {}
+            List<String> withoutConsumers,
+            String description) {}
 }

@@ -1,5 +1,8 @@
 package io.jumpmq.management.api.rings.document;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.jumpmq.text.Amounts;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -7,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The workers of a ring: the connections that subscribe to those of its queues that have a single active consumer.
  *
  * @param queueCount the number of these queues
+ * @param spreadQueueCount the number of those queues whose active consumer a ring chooses
  * @param connections the workers, the largest share first
  * @param connectionsOmitted the number of further workers
  * @param ownConnectionsOnly whether the user may see only their own connections
@@ -16,11 +20,36 @@ import org.jspecify.annotations.Nullable;
  */
 public record RingWorkers(
         int queueCount,
+        int spreadQueueCount,
         List<Worker> connections,
         int connectionsOmitted,
         boolean ownConnectionsOnly,
         List<String> unreportedNodes,
         @Nullable Note note) {
+
+    /** Says whether the ring spreads its queues, and what the list lacks. */
+    @JsonProperty(value = "remarks", access = JsonProperty.Access.READ_ONLY)
+    public List<String> remarks() {
+        List<String> remarks = new ArrayList<>();
+        if (spreadQueueCount < queueCount) {
+            remarks.add("Spreading (the policy key spread-consumers) is off for "
+                    + Amounts.count(queueCount - spreadQueueCount) + " of " + Amounts.counted(queueCount, "queue")
+                    + ", so each of these stays with its active worker.");
+        } else {
+            remarks.add("Spreading is on.");
+        }
+        if (connectionsOmitted > 0) {
+            remarks.add("Further workers, which are not listed: " + Amounts.count(connectionsOmitted) + ".");
+        }
+        if (ownConnectionsOnly) {
+            remarks.add("Without the tag monitoring, you see only your own connections.");
+        }
+        if (!unreportedNodes.isEmpty()) {
+            remarks.add("These nodes are silent, so their workers and queues are missing: "
+                    + String.join(", ", unreportedNodes) + ".");
+        }
+        return remarks;
+    }
 
     /**
      * One connection.
