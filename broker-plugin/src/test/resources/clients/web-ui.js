@@ -8,6 +8,12 @@ const {
   base, shots, HOSTILE, LONG, ALL, api, locate, declareRing, eventually, Window, part, unfold, choose, press, destroy, confirmByName, amend, openAt, play,
 } = require('./web-ui-harness');
 
+/** Presses a button of a ring's preview, and confirms the change. */
+async function applyWeights(page, button = 'Apply') {
+  await press(page, `${button}…`);
+  await press(page.getByRole('dialog'), button);
+}
+
 const scenarios = {
   async login(browser) {
     const window = await Window.open(browser);
@@ -54,22 +60,23 @@ const scenarios = {
     await window.visit('rings', '/', 'orders');
 
     await page.getByLabel(`Weight of ${destination}`, {exact: true}).fill('0');
-    await page.getByText('carry about 100.0 % of the messages').waitFor();
-    await page.getByRole('table', {name: 'Hot keys that move'}).getByText(HOSTILE).waitFor();
+    await page.getByText('with about 100.0 % of the messages. The minimum').waitFor();
+    await page.locator('p', {hasText: 'Hot keys that move'}).getByText(HOSTILE).waitFor();
     await page.getByText(`wait until ${destination} has settled`).waitFor();
     await page.screenshot({path: path.join(shots, 'ordered-preview.png')});
-    await page.getByRole('button', {name: 'Apply'}).click();
+    await applyWeights(page);
     const waits = page.getByRole('table', {name: 'Waits between queues'});
     await waits.getByRole('link', {name: destination}).hover();
     await page.screenshot({path: path.join(shots, 'ordered-waits.png')});
+    await api('POST', ['exchanges', '/', 'orders', 'publish'], message);
     await window.visit('queues', '/', destination === 'q1' ? 'q2' : 'q1');
-    await page.getByText('Moved keys wait for a change of the ring orders.').waitFor();
+    await page.locator('.incident .banner.info', {hasText: "ring 'orders'"}).waitFor();
     await window.visit('rings', '/', 'orders');
 
     await page.getByRole('button', {name: 'Release…'}).click();
     await page.getByRole('button', {name: 'Release', exact: true}).click();
     await waits.waitFor({state: 'detached'});
-    await page.getByText('The ring gave up order after 1 change.').waitFor();
+    await page.getByText('the ring gave up order after 1 change,').waitFor();
     await page.getByRole('table', {name: 'Change history'}).getByText('gave up order').waitFor();
     await window.close();
   },
@@ -127,7 +134,7 @@ const scenarios = {
     }
 
     await window.visit('rings', '/', 'orders');
-    const row = {type: 'queue', vhost: '/', name: 'behind', kind: 'hanging', severity: 'critical', cause: HOSTILE, advice: 'Restart it.'};
+    const row = {type: 'queue', vhost: '/', name: 'behind', kind: 'hanging', severity: 'critical', cause: HOSTILE, advice: 'Restart it.', command: HOSTILE};
     await amend(page, /api\/rings\/%2F\/orders$/, {problems: [row, {...row, name: 'q1', severity: 'info'}], incomplete: ['a node is silent']});
     await page.locator('.banner.warning', {hasText: 'not fully known. A node is silent.'}).waitFor();
     assert.deepStrictEqual(await page.locator('.banner.critical strong').allInnerTexts(), ['Queue behind: hanging.']);
@@ -148,11 +155,11 @@ const scenarios = {
 
     await option.check();
     await moved('1.1').waitFor();
-    await page.getByRole('table', {name: 'Scaled weights'}).getByText('889').waitFor();
+    await page.getByText('stable: 900 → 889').waitFor();
     await page.getByText('The error from rounding is at most 0.1').waitFor();
     await page.getByText('binds would undo the new weights').waitFor();
     await page.screenshot({path: path.join(shots, 'ring-minimal-1280.png')});
-    await page.getByRole('button', {name: 'Set and pin'}).click();
+    await applyWeights(page, 'Set and pin');
     await page.locator('.plan.idle').waitFor();
     const {pins} = await api('GET', ['rings', '/', 'orders']);
     assert.deepStrictEqual(Object.fromEntries(pins.map(pin => [pin.destination, pin.weight])), {stable: 889, canary: 111});
@@ -261,15 +268,16 @@ const scenarios = {
 
     // A weight is pinned and unpinned, and set back.
     await page.getByLabel('Weight of green', {exact: true}).fill('5');
-    await page.getByRole('button', {name: 'Set and pin'}).click();
+    await applyWeights(page, 'Set and pin');
     await page.getByRole('table', {name: 'Pinned weights'}).getByText('green').waitFor();
     await page.getByRole('button', {name: 'Unpin…'}).click();
     await page.getByRole('dialog').getByRole('button', {name: 'Unpin'}).click();
     await page.getByRole('table', {name: 'Pinned weights'}).waitFor({state: 'detached'});
     await api('POST', ['bindings', '/', 'e', 'orders', 'q', 'green'], {routing_key: '2'});
-    await page.getByText("a bind has changed the weight of queue 'green' from 5").waitFor();
-    await api('PUT', ['rings', '/', 'orders', 'weights'], {weights: {green: 2}});
-    await page.getByText('a bind has changed the weight').waitFor({state: 'detached'});
+    await page.locator('.banner', {hasText: "Queue green: weight undone"}).waitFor();
+    await press(page, 'Accept 2…');
+    await press(page.getByRole('dialog'), 'Set');
+    await page.getByText('weight undone.').waitFor({state: 'detached'});
 
     // Typed and dragged; nothing changes before "Apply".
     await page.getByLabel('Weight of red', {exact: true}).fill('4');
@@ -288,7 +296,7 @@ const scenarios = {
     await page.locator('.sector.plan').first().waitFor();
     assert.strictEqual((await api('GET', ['rings', '/', 'orders'])).epoch, preview.before.epoch, 'a preview changed the ring');
     await page.screenshot({path: path.join(shots, 'ring-preview-1280.png'), fullPage: true});
-    await page.getByRole('button', {name: 'Apply'}).click();
+    await applyWeights(page);
     await page.getByText(`Applied: ${moved} of the keys moved`).waitFor();
     const ring = await api('GET', ['rings', '/', 'orders']);
     assert.deepStrictEqual(Object.fromEntries(ring.destinations.map(d => [d.destination, d.weight])), {red: 4, green: 2, blue: weight});
@@ -303,8 +311,8 @@ const scenarios = {
     await changes.locator('tr', {hasText: 'red: 1 → 4'}).getByText('guest', {exact: true}).waitFor();
     await page.getByRole('button', {name: `Revert to before epoch ${ring.epoch}`}).click();
     const question = page.getByRole('dialog');
-    await question.getByText(`red: 4 → 1, blue: ${weight} → 3`).waitFor();
-    await question.locator('.moved', {hasText: moved}).waitFor();
+    await question.getByText(`red: 4 → 1; blue: ${weight} → 3`).waitFor();
+    await question.getByText(`${moved} of the keys move`).waitFor();
     await page.screenshot({path: path.join(shots, 'ring-revert-1280.png')});
     await question.getByRole('button', {name: 'Cancel'}).click();
     assert.strictEqual((await api('GET', ['rings', '/', 'orders'])).epoch, ring.epoch, 'reverted without being asked');
@@ -355,14 +363,14 @@ const scenarios = {
       await api('PUT', ['rings', '/', 'orders', 'weights'], {weights: {red: 9}});
       await route.continue();
     }, {times: 1});
-    await page.getByRole('button', {name: 'Apply'}).click();
+    await applyWeights(page);
     await page.getByText('The ring changed after the preview').waitFor();
     const theirs = await api('GET', ['rings', '/', 'orders']);
     assert.strictEqual(theirs.destinations.find(d => d.destination === 'green').weight, 2);
     await page.locator('.center', {hasText: `epoch ${theirs.epoch}`}).waitFor();
     const again = await api('POST', ['rings', '/', 'orders', 'preview'], {weights: {green: 7}});
     await page.locator('.moved b', {hasText: `${(again.moved * 100).toFixed(1)} %`}).first().waitFor();
-    await page.getByRole('button', {name: 'Apply'}).click();
+    await applyWeights(page);
     await page.getByText(`of the keys moved, epoch ${again.after.epoch}.`).waitFor();
     assert.strictEqual((await api('GET', ['rings', '/', 'orders'])).digest, again.after.digest);
 
@@ -399,16 +407,16 @@ const scenarios = {
     await window.visit('rings');
     await row('orders').locator('.badge.bad', {hasText: '50.0 %'}).waitFor();
     await window.visit('rings', '/', 'orders');
-    await banner('50.0 % of the keys are down. They go to orders.region-europe.3 (on n3).');
+    await banner('50.0% of all keys go to destinations that are down: orders.region-europe.3 (on n3).');
     await row('orders.region-europe.1').locator('.badge', {hasText: 'no consumers'}).waitFor();
     assert.match(await row('orders.region-europe.1').innerText(), /no consumers\s*n1\s+1\s+0 consumers/);
     await row('orders.region-europe.3').locator('.badge.bad', {hasText: 'down'}).waitFor();
     assert.strictEqual(await page.locator('.sector.down').count(), 1);
     await page.getByLabel('Weight of orders.region-europe.3', {exact: true}).fill('6');
-    await page.getByText('25.0 % of the keys move to destinations that are down').waitFor();
+    await page.getByText('this moves 25.0% of all keys to destinations that are down').waitFor();
     const labels = (await page.locator('.flows text').allTextContents()).map(label => label.split(' ')[0]);
     assert.strictEqual(new Set(labels).size, 3, `${labels}`);
-    await banner('50.0 % of the keys go to queues with fewer replicas than requested');
+    await banner('fewer replicas than requested are in sync for orders.region-europe.1, orders.region-europe.2');
     await page.getByRole('table', {name: "Replicas of the ring's queues"}).getByText('2 of 3').first().waitFor();
     await page.screenshot({path: path.join(shots, 'ring-outage-1280.png'), fullPage: true});
 
@@ -429,6 +437,7 @@ const scenarios = {
     await unfold(page, 'Details and settings');
     await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3.*<b>a$/}).waitFor();
     await page.getByRole('table', {name: 'Replicas'}).locator('tr', {hasText: /^n3followerunreachable/}).waitFor();
+    await page.getByText('jumpmq queues transfer_leadership orders.region-europe.2 NODE').waitFor();
     await page.screenshot({path: path.join(shots, 'queue-replicas-1280.png'), fullPage: true});
 
     await window.visit('overview');
@@ -1098,7 +1107,9 @@ const scenarios = {
       await destination.getByLabel('User').fill('mover');
       await destination.getByLabel('Password').fill(secret);
       await destination.getByLabel('Queue or exchange').fill('to');
+      const isNew = !(await api('GET', ['queues', '/'])).some(queue => queue.name === 'to');
       await press(form, 'Add');
+      if (isNew) await press(page.getByRole('dialog'), 'Create and save');
       await page.getByText(`Shovel ${name} added.`).waitFor();
     };
     const row = name => page.getByRole('table', {name: 'Shovels'}).locator('tbody tr', {hasText: name});
@@ -1440,7 +1451,9 @@ const scenarios = {
     const peek = await choose(page, 'Peek at a message');
     await press(peek, 'Peek');
     await press(peek, 'Skip this message…');
-    await destroy(dialog, 'Skip the message');
+    window.expected.add(409);
+    await destroy(dialog, 'Skip');
+    await destroy(dialog, 'Drop');
     await page.getByText('The message was dropped.').waitFor();
     await press(peek, 'Peek');
     await page.locator('.message', {hasText: 'second'}).waitFor();
@@ -1635,7 +1648,7 @@ const scenarios = {
     await page.getByText(/^Dropped [\d,]+ messages/).waitFor();
 
     window.expected.add(409);
-    await readOnFirstScreen('hanging', 'has the next step', ['Show all 2 stuck keys']);
+    await readOnFirstScreen('hanging', 'has not acknowledged its message', ['Show all 2 stuck keys']);
     await press(incident, 'Show all 2 stuck keys');
     const card = page.getByRole('region', {name: 'Stuck keys'});
     const skips = page.getByRole('button', {name: /^Skip( its message| selected)?…$/});
@@ -1670,8 +1683,8 @@ const scenarios = {
     await api('POST', ['queues', '/', 'hanging', 'keys', 'skip'], {key: 'customer-14', drop: true});
     await page.locator('.badge.good', {hasText: 'keeps up'}).waitFor();
 
-    await readOnFirstScreen(destination, 'Start a consumer');
-    await incident.getByRole('link', {name: 'shards'}).click();
+    await readOnFirstScreen(destination, 'Start the ring');
+    await window.visit('rings', '/', 'shards');
     await page.getByRole('button', {name: `Retire ${destination}`}).waitFor();
     await window.close();
   },
@@ -2084,7 +2097,10 @@ const scenarios = {
     assert.strictEqual(await page.getByLabel('Weight of keys1', {exact: true}).inputValue(), '4');
     const moved = (await api('POST', ['rings', '/', 'keys', 'preview'], {weights: {keys1: 4}})).moved;
     await page.getByRole('status').getByText(`This change moves ${(moved * 100).toFixed(1)} % of the keys.`).waitFor({state: 'attached'});
-    await page.getByRole('button', {name: 'Apply'}).press('Enter');
+    await page.getByRole('button', {name: 'Apply…'}).press('Enter');
+    await page.getByRole('dialog').waitFor();
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
     await eventually(async () =>
       assert.strictEqual((await api('GET', ['rings', '/', 'keys'])).destinations[0].weight, 4));
     await menu.press('Enter');

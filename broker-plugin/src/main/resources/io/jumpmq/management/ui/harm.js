@@ -106,6 +106,26 @@ export function acceptsClose(view, name) {
     return confirmHarm({ title: "Close this connection?", button: "Close the connection", kind: "danger", preview, told, harm: found => found.lost });
 }
 
+export function acceptsShovelDeletion(view, { vhost, name }) {
+    const preview = () => view.get(["shovels", "vhost", vhost, name, "deletion"]);
+    return confirmHarm({ title: "Delete this shovel?", button: "Delete the shovel", name, preview, told: found => line(found.description), harm: found => found.backlog ?? 0 });
+}
+
+/** A shovel declares its destination queue, so after a typing error it would drain its source into a queue that nobody reads. */
+export async function acceptsNewQueue(view, definition) {
+    const find = async side => {
+        const [, vhost] = /^amqps?:\/\/(?:[^/]*@)?(?:\/([^?]*))?(?:\?|$)/.exec([definition[`${side}-uri`]].flat()[0]) ?? [null, null];
+        const name = definition[`${side}-queue`];
+        const queues = vhost !== null && name && (await view.get(["queues", decodeURIComponent(vhost || "/")], { columns: "name,messages,state" }).catch(() => null));
+        // Null if the queue is missing, and undefined if that cannot be told, as for a queue in another broker.
+        return queues ? (queues.find(queue => queue.name === name) ?? null) : undefined;
+    };
+    const [source, destination] = await Promise.all([find("src"), !definition["dest-predeclared"] && find("dest")]);
+    const backlog = source ? `the ${messagesOf(source, "messages", "message")} of ${source.name}, and all later ones,` : "its source's messages";
+    const told = `The queue ${definition["dest-queue"]} does not exist. The shovel will create it, and move ${backlog} into it.`;
+    return destination !== null || confirm({ title: "Create the destination queue?", told, button: "Create and save" });
+}
+
 /**
  * Asks before a get or a move. Resolves to the confirmed number of messages, which may be 0, or to null.
  *

@@ -11,14 +11,13 @@ import { notice } from "./notices.js";
 import { stateBadge } from "./outage.js";
 import { badge, banner, buttonRow, unbroken } from "./parts.js";
 import { pauseAfterAsking } from "./pause.js";
+import { problemBanner } from "./remedies.js";
 import { href } from "./routes.js";
-import { lacksConsumers, problemBadge, problemName, queueProblem } from "./states.js";
-import { lastOutcome, WAITING_ADVICE } from "./stuck-actions.js";
+import { problemBadge, problemName, queueProblem } from "./states.js";
+import { lastOutcome } from "./stuck-actions.js";
 
 /** The verdicts in which many keys fail, so that the oldest of them is not the cause. */
 const WIDESPREAD = ["outage", "recovering", "frequent_failures", "failing_member"];
-
-const MEASURED_ON_RINGS = ["hanging", "behind", "limited"];
 
 const link = (text, ...target) => h("a", { class: "button", href: href(...target) }, text);
 
@@ -33,55 +32,30 @@ export function verdictBadge(queue) {
     return queue.state === "running" && queue.verdict ? badge("keeps up", "good") : stateBadge(queue.state);
 }
 
-/** The rings that a queue without consumers still gets keys from, and that have another destination for them. */
-export async function ringsThatFeed(view, queue, bindings) {
-    if (!lacksConsumers(queue) || bindings.every(binding => binding.source === "")) {
+/** A queue's rows in the list of problems. A pause has a banner of its own. */
+export async function listedProblems(view, queue) {
+    if (!queue.problem || queue.problem === "paused") {
         return [];
     }
     try {
-        const rings = await view.get(["rings", queue.vhost], { columns: "exchange" });
-        const bound = rings.filter(ring => bindings.some(binding => binding.source === ring.exchange));
-        const whole = await Promise.all(bound.map(ring => view.get(["rings", queue.vhost, ring.exchange])));
-        return whole.filter(ring => ring.destinations.length > 1);
-    } catch (error) {
-        if (error instanceof ApiError) {
-            return []; // The banner then proposes no retirement.
-        }
-        throw error;
-    }
-}
-
-/** The row in the list of problems that explains the wait in a ring's classic or quorum queue, which has no verdict. */
-export async function listedProblem(view, queue) {
-    if (queue.elastic || !MEASURED_ON_RINGS.includes(queue.problem)) {
-        return null;
-    }
-    try {
         const { problems } = await view.get(["problems"]);
-        return problems.find(row => row.type === "queue" && row.vhost === queue.vhost && row.name === queue.name && row.kind === queue.problem);
+        return problems.filter(row => row.type === "queue" && row.vhost === queue.vhost && row.name === queue.name && row.kind !== "paused");
     } catch (error) {
         if (error instanceof ApiError) {
-            return null; // The banner then only names the problem.
+            return []; // The banner then only names the problem.
         }
         throw error;
     }
 }
 
-/** The banner of a problem that the page has no explanation for. */
+/** The banner of a problem that the broker has not explained. */
 function otherProblem({ kind, severity }) {
-    const overview = h("a", { href: href("overview") }, "Overview");
-    return banner(severity, "other", `The queue has the problem “${problemName(kind)}”.`, "The ", overview, " gives its cause and the next step.");
+    return banner(severity, "other", `The queue has the problem “${problemName(kind)}”.`, "The command “jumpmq problems” gives its cause and the next step.");
 }
 
 function postponed(queue) {
     const text = `Consumers have postponed ${counted(queue.postponed_keys, "key")}, whose messages count as ready.`;
     return h("p", { class: "banner", "data-key": "postponed" }, text, help("postpone", "parked key"));
-}
-
-/** @param rings see {@link ringsThatFeed} */
-function retirementAdvice(rings) {
-    const links = rings.map((ring, i) => [i > 0 && ", ", h("a", { href: href("rings", ring.vhost, ring.exchange) }, ring.exchange)]);
-    return rings.length > 0 && [" If its consumer is gone for good, retire the queue on the page of the ring ", links, ".", help("ring", "retirement")];
 }
 
 /** The name that a client has given the connection of a member or of a consumer tag, if it is known. */
@@ -113,10 +87,9 @@ export class Incident {
      * @param members the document of an elastic queue's members, with the `connection` of the verdict's member, or null
      * @param stuck the `total` of the stuck keys, and the `oldest`
      * @param tenants those that the user may see
-     * @param rings see {@link ringsThatFeed}
-     * @param listed see {@link listedProblem}
+     * @param listed see {@link listedProblems}
      */
-    update({ queue, members, stuck, tenants, rings, listed }) {
+    update({ queue, members, stuck, tenants, listed }) {
         // A paused queue has a banner of its own.
         const verdict = members?.verdict?.kind === "paused" ? null : members?.verdict;
         const namesKey = stuck.oldest && queue.state !== "paused" && !WIDESPREAD.includes(verdict?.kind) && typeof verdict?.failing_tenant !== "string";
@@ -125,44 +98,32 @@ export class Incident {
         const isToldByKey = namesKey && ["keeps_up", "stuck_keys", "hanging"].includes(verdict?.kind) && !namesTenant;
         const problem = queueProblem(queue);
         const severity = problem?.severity ?? "info";
-        const isPlain = !verdict && queue.state === "running";
         const isAboutKeys = ["stuck_keys", "hanging"].includes(problem?.kind);
-        // A queue can keep up and still have a problem, such as dead letters that wait.
-        const missesProblem = problem && verdict?.kind === "keeps_up" && !namesTenant;
+        // A queue can keep up and still have a problem, such as dead letters that wait. A ring knows more about a missing consumer.
+        const missesProblem = (problem && verdict?.kind === "keeps_up" && !namesTenant) || (listed.length > 0 && verdict?.kind === "no_consumers");
+        const showsVerdict = verdict && !isToldByKey && !missesProblem;
         const told = [
-            verdict && !isToldByKey && !missesProblem && this.#verdict(verdict, problem, this.#firstStep(queue, verdict, tenants), members.connection, rings),
-            listed && banner(listed.severity, "listed", h("bdi", null, listed.cause), listed.advice),
-            isPlain && lacksConsumers(queue) && this.#abandoned(queue, severity, rings),
+            showsVerdict && this.#verdict(verdict, problem, this.#firstStep(queue, verdict, tenants), members.connection),
             namesKey && this.#stuckKey(stuck, isAboutKeys ? severity : "warning", clientName(stuck.oldest.holder, queue, members)),
-            !verdict && queue.back_off_milliseconds !== undefined && this.#backOff(queue),
+            ...listed.filter(row => !showsVerdict && (!verdict || row.kind === queue.problem)).map(row => problemBanner(this.#view, row)),
         ].filter(Boolean);
         patch(
             this.#banners,
             told,
-            told.length === 0 && problem && problem.kind !== "paused" && otherProblem(problem),
+            told.length === 0 && queue.problem && queue.problem !== "paused" && otherProblem(problem),
             queue.postponed_keys > 0 && postponed(queue),
         );
         this.element.hidden = !this.#banners.hasChildNodes();
     }
 
-    #verdict({ summary, advice }, problem, firstStep, connection, rings) {
+    #verdict({ summary, advice }, problem, firstStep, connection) {
         const explain = helpFor("verdict", summary, advice);
         const offered = firstStep && buttonRow(firstStep);
         if (!problem) {
             return h("p", { class: "banner", "data-key": "verdict" }, summary, explain, offered);
         }
         const where = connection && [" The member’s connection is ", h("a", { href: href("connections", connection) }, connection), "."];
-        return banner(problem.severity, "verdict", h("bdi", null, summary), advice, where, retirementAdvice(rings), explain, offered);
-    }
-
-    #abandoned(queue, severity, rings) {
-        const advice = `It holds ${counted(queue.messages_ready, "message")}. Start a consumer.`;
-        return banner(severity, "abandoned", "The queue has no consumers.", advice, retirementAdvice(rings));
-    }
-
-    #backOff(queue) {
-        const resume = buttonRow(button("Resume the queue", () => this.#resume(queue)));
-        return banner("info", "back-off", "The queue backs off at a consumer’s request.", "Deliveries resume by themselves. To end the wait now, resume the queue.", help("back-off"), resume);
+        return banner(problem.severity, "verdict", h("bdi", null, summary), advice, where, explain, offered);
     }
 
     /** @param client see {@link clientName} */
@@ -173,12 +134,10 @@ export class Incident {
         return banner(
             severity,
             "stuck",
-            ["The key ", shownKey(oldest), ` has been ${isPaused ? "paused" : "stuck"} for ${duration(oldest.age_milliseconds)}.`],
+            ["The key ", shownKey(oldest), ` ${isPaused ? "is paused, and " : ""}has been stuck for ${duration(oldest.age_milliseconds)}.`],
             oldest.holder && [client ? "The client " : "Its consumer ", unbroken(client || oldest.holder), " has not acknowledged its message. "],
             outcome && `The outcome of its last attempt: ${outcome}. `,
-            verb && `${verb} the key once you have fixed the cause. `,
-            oldest.holder && ["The ", h("a", { href: href("overview") }, "Overview"), " has the next step. "],
-            oldest.may_be_healthy && `The message may be healthy. ${WAITING_ADVICE}`,
+            oldest.may_be_healthy && oldest.note,
             help("stuck key", "parked key"),
             buttonRow(
                 verb && button(`${verb} the key`, () => this.#stuck.actions.onOne(verb.toLowerCase(), { hex: oldest.hex })),

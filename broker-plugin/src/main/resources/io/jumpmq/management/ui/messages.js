@@ -5,7 +5,6 @@ import { actionButton, confirm, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { bytes, count, counted, dateTime } from "./format.js";
 import { checkbox, field, form, textInput } from "./forms.js";
-import { notice } from "./notices.js";
 import { facts, pairs, table, unbroken } from "./parts.js";
 
 const MOST_SHOWN = 50_000;
@@ -65,20 +64,8 @@ export function firstOfKey(view, vhost, name, key) {
     return view.get(["queues", vhost, name, "keys", "first"], new URLSearchParams(key));
 }
 
-/** Takes a message out of a paused queue. Resolves to whether the user has confirmed that. */
-async function skip(view, vhost, name, message) {
-    const told = h("p", null, "It is dead-lettered. If no queue would receive the dead letter, it is dropped.");
-    const isSure = await confirm({ title: "Skip this message?", told, button: "Skip the message", kind: "danger" });
-    if (isSure) {
-        const body = { if_sequence: message.sequence, drop: true };
-        const result = await view.send("POST", ["queues", vhost, name, "keys", "skip"], { body });
-        notice(result.dead_lettered ? "The message was dead-lettered." : "The message was dropped.");
-        await view.refresh();
-    }
-    return isSure;
-}
-
-export function peekForm(view, vhost, name, isPaused) {
+/** @param keyActions skips the message that is shown */
+export function peekForm(view, vhost, name, keyActions, isPaused) {
     const position = textInput({ type: "number", min: 1, max: 10_000, value: "1", required: true });
     const key = keyFields("Or the first with key");
     const result = h("div", { "aria-live": "polite" });
@@ -90,7 +77,7 @@ export function peekForm(view, vhost, name, isPaused) {
         const message = key.value()
             ? await firstOfKey(view, vhost, name, key.value())
             : await view.get(["queues", "quorum", vhost, name, "peek", position.value]);
-        const skipShown = async () => (await skip(view, vhost, name, message)) && patch(result);
+        const skipShown = async () => (await keyActions.skipShown(message)) && patch(result);
         patch(result, shownMessage(message), isPaused() && view.may("read", "write") && dangerButton("Skip this message…", skipShown));
     };
     const fields = [field("Position", position, "1 is the oldest. The message is not delivered."), key.elements];

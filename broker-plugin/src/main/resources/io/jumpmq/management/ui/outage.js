@@ -1,4 +1,4 @@
-// Shows outages: badges for the states of queues, and banners for rings and the cluster.
+// Shows outages: badges for the states of queues, and banners for the list of rings and the cluster.
 
 import { h } from "./dom.js";
 import { percent, someOf } from "./format.js";
@@ -17,28 +17,6 @@ export function stateBadge(state) {
 /** A red banner. Screen readers announce the headline only: the details change with every refresh. */
 export function outageBanner(key, headline, ...details) {
     return h("p", { class: "banner critical", "data-key": key }, h("strong", { role: "alert" }, headline), " ", details);
-}
-
-/** Names the first few destinations, and the nodes of all of them. */
-export function listed(destinations) {
-    const nodes = [...new Set(destinations.map(d => d.node).filter(Boolean))].sort();
-    return someOf(destinations.map(d => d.destination)) + (nodes.length > 0 ? ` (on ${nodes.join(", ")})` : "");
-}
-
-/** A banner for each kind of outage among the destinations of one ring. */
-export function ringBanners(ring) {
-    const [down, degraded, stopped] = ["down", "degraded", "stopped"].map(state => ring.destinations.filter(d => d.state === state));
-    return [
-        down.length > 0 &&
-            outageBanner(
-                "down",
-                `${percent(ring.down_share)} of the keys are down.`,
-                `They go to ${listed(down)}. Their messages are nacked, or dropped if published without confirms. `,
-                "Start the node, or set these weights to 0 to send the keys elsewhere.",
-            ),
-        degraded.length > 0 && outageBanner("degraded", "Some queues are down", `behind the exchange ${listed(degraded)}.`),
-        stopped.length > 0 && outageBanner("stopped", "Delivery has stopped", `at a damaged message in ${listed(stopped)}.`),
-    ];
 }
 
 /** One banner for all rings in a list that route keys to destinations that are down. */
@@ -81,20 +59,4 @@ export function routersBanner(routers) {
 /** Says which nodes and routers are missing from the counts beside it. */
 export function incomplete(unanswered) {
     return unanswered.length > 0 && h("p", { class: "verdict problem" }, `No response from ${someOf(unanswered)}: not counted.`);
-}
-
-/** Warns of a change that moves keys to destinations that are down. */
-export function downWarning(change) {
-    const gains = d =>
-        change.flows.some(flow => flow.to === d.destination && flow.to_type === d.destination_type) ||
-        (change.flows_omitted > 0 && (d.weight_after > d.weight_before || d.share_after > d.share_before));
-    return (
-        change.moved_to_down > 0 &&
-        h(
-            "p",
-            { class: "problem" },
-            `${percent(change.moved_to_down)} of the keys move to destinations that are down: `,
-            `${listed(change.destinations.filter(d => isDown(d) && gains(d)))}.`,
-        )
-    );
 }

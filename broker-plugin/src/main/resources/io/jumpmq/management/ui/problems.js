@@ -1,77 +1,16 @@
 // The Overview's list of problems, each with its next step.
 
-import { actionButton, confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, dateTime, duration } from "./format.js";
-import { field, textInput } from "./forms.js";
 import { helpFor } from "./help.js";
-import { notice } from "./notices.js";
 import { badge, card, shortTable, unbroken } from "./parts.js";
-import { pauseAfterAsking } from "./pause.js";
-import { moveLateMessages } from "./ring-retirements.js";
+import { commandOf, remedy } from "./remedies.js";
 import { exchangeHref, href } from "./routes.js";
 import { problemBadge, problemName } from "./states.js";
-import { KeyActions } from "./stuck-actions.js";
 
 const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failures"]);
 
 const queuePath = row => ["queues", row.vhost, row.name];
-const ringOf = (view, row) => view.get(["rings", row.vhost, row.exchange]);
-
-async function send(view, method, path, body, done) {
-    await view.send(method, path, { body });
-    notice(done);
-    await view.refresh();
-}
-
-/** The field for each rule by which a row proposes to limit a tenant. */
-const LIMITS = {
-    max_unacked: ["Most unacknowledged messages", "The proposal is half of what it has now. A number below that of your handlers keeps some free for other tenants."],
-    rate: ["Rate", "The proposal is the rate at which its deliveries succeed now."],
-};
-
-async function limitTenant(view, row, rule) {
-    const limit = textInput({ value: String(row[rule]) });
-    const told = [
-        h("p", null, "Its messages wait, and none is lost. The limit stays until you remove it on the queue's page."),
-        field(LIMITS[rule][0], limit, LIMITS[rule][1]),
-    ];
-    if (await confirm({ title: `Limit the tenant “${row.tenant}”?`, told, button: "Limit" })) {
-        const overrides = { [row.tenant]: { [rule]: limit.value.trim() } };
-        await send(view, "PUT", [...queuePath(row), "tenants", "overrides"], { overrides }, "The tenant is limited.");
-    }
-}
-
-/** The button that carries out the first step of a row's advice, if the broker can do that. A later step gets no button. */
-function remedy(view, row) {
-    const hasTenant = row.tenant !== undefined;
-    switch (row.kind) {
-        case "stranded":
-            return actionButton("Drain the queue…", async () => moveLateMessages(view, await ringOf(view, row), row.name));
-        case "flood":
-            return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "max_unacked"));
-        case "tenant_failing":
-            return hasTenant && actionButton("Limit the tenant…", () => limitTenant(view, row, "rate"));
-        case "hanging":
-            return row.skip !== undefined && !row.may_be_healthy && actionButton("Skip the running message…", () => new KeyActions(view, row.vhost, row.name, () => {}).skip(row.skip));
-        case "dropping":
-        case "dead_lettering":
-            return actionButton("Pause the queue…", () => pauseAfterAsking(view, row.vhost, row.name));
-        case "backing_off":
-        case "paused":
-            return actionButton("Resume the queue", () => send(view, "PUT", [...queuePath(row), "resume"], undefined, "The queue is resumed."));
-        case "tenant_paused": {
-            const path = [...queuePath(row), "tenants", "resume"];
-            return hasTenant && actionButton("Resume the tenant", () => send(view, "POST", path, { tenant: row.tenant }, "The tenant is resumed."));
-        }
-        case "shovel_stopped": {
-            const path = ["shovels", "vhost", row.vhost, row.name, "restart"];
-            return actionButton("Restart the shovel", () => send(view, "DELETE", path, undefined, "The shovel is restarting."));
-        }
-        default:
-            return null;
-    }
-}
 
 /** The page of a row's object, or null if the user may not open it. */
 function pageOf(view, row) {
@@ -103,8 +42,8 @@ function subject(view, row) {
 function problemsCard(view, { problems, omitted }) {
     const nextStep = row => [
         h("div", null, row.advice),
-        h("small", { class: "muted" }, h("code", null, row.command)),
-        h("div", { class: "actions" }, row.permitted && remedy(view, row), details(view, row)),
+        commandOf(row),
+        h("div", { class: "actions" }, remedy(view, row), details(view, row)),
     ];
     const explain = row => helpFor(problemName(row.kind), row.cause, row.advice, STUCK_KINDS.has(row.kind) ? "stuck key" : "");
     const columns = [

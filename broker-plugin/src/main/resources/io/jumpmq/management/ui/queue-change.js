@@ -1,7 +1,7 @@
 // The form that changes a queue's arguments in place, and the banner while a new key or tenant takes effect.
 
 import { argumentsEditor } from "./arguments.js";
-import { confirm } from "./dialogs.js";
+import { confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { form } from "./forms.js";
 import { changeableArguments } from "./keys.js";
@@ -25,11 +25,9 @@ function difference(before, after) {
 function effects({ changes, settings, notes, losses }) {
     return [
         losses.map(text => warning(text, "Loss:", text)),
-        h("h3", null, "Arguments"),
-        table({ caption: "Arguments that change", columns: COLUMNS, rows: changes }),
-        h("h3", null, "Settings in effect"),
-        table({ caption: "Settings that change", columns: COLUMNS, rows: settings, empty: "None changes." }),
         notes.map(text => h("p", null, text)),
+        table({ caption: "Arguments that change", columns: COLUMNS, rows: changes }),
+        h("details", null, h("summary", null, `Settings in effect that change (${settings.length})`), table({ caption: "Settings that change", columns: COLUMNS, rows: settings })),
     ];
 }
 
@@ -47,9 +45,14 @@ export function changeForm(view, vhost, name) {
         if (Object.keys(changed).length === 0) {
             throw new Error("Add, edit or remove an argument first.");
         }
-        const preview = await view.send("PATCH", path, { body: { arguments: changed, dry_run: true } });
-        const kind = preview.losses.length > 0 ? "danger" : "primary";
-        if (await confirm({ title: "Change this queue?", told: effects(preview), button: "Change the queue", kind })) {
+        const preview = await confirmHarm({
+            title: "Change this queue?",
+            button: "Change the queue",
+            preview: () => view.send("PATCH", path, { body: { arguments: changed, dry_run: true } }),
+            told: effects,
+            harm: ({ messages_dropped: dropped, losses }) => dropped + losses.length,
+        });
+        if (preview) {
             const result = await view.send("PATCH", path, { body: { arguments: changed, confirm: preview.losses.length > 0 } });
             fill(result.arguments);
             notice(`Queue ${name} changed.`);

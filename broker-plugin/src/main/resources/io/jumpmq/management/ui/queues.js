@@ -15,7 +15,7 @@ import { getForm, moveForm } from "./get-and-move.js";
 import { acceptsPurge, acceptsQueueDeletion } from "./harm.js";
 import { help } from "./help.js";
 import { autoAckNote, conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
-import { Incident, listedProblem, ringsThatFeed, verdictBadge } from "./incident.js";
+import { Incident, listedProblems, verdictBadge } from "./incident.js";
 import { keyBacklogForms } from "./key-backlog.js";
 import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
@@ -27,7 +27,6 @@ import { pauseBanner, pauseForm } from "./pause.js";
 import { publishForm } from "./publish.js";
 import { changeForm, keyChangeBanner } from "./queue-change.js";
 import { replicaBanners, replicaCount, replicasCard } from "./replicas.js";
-import { waitNotes } from "./ring-order.js";
 import { href } from "./routes.js";
 import { RunningDeliveries } from "./running.js";
 import { StuckKeys } from "./stuck.js";
@@ -70,7 +69,6 @@ function banners(queue) {
                 ", so its counts are unknown. Messages to it are nacked, or dropped if published without confirms.",
             ),
         replicaBanners(queue),
-        waitNotes(queue),
         keyChangeBanner(queue),
         ignoredNotes(queue),
         conflictNotes(queue),
@@ -201,7 +199,7 @@ export function queuePage(view) {
     const menu = new ActionMenu({
         Messages: {
             publish: may(vhost, "amq.default", "write") && { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
-            peek: reads && { title: "Peek at a message", content: peekForm(view, vhost, name, () => paused.hasChildNodes()) },
+            peek: reads && { title: "Peek at a message", content: peekForm(view, vhost, name, stuck.actions, () => paused.hasChildNodes()) },
             get: reads && { title: "Get messages", content: getForm(view, vhost, name) },
             redrive: passesOn && { title: "Return dead letters to their origin", content: redriveForm(view, vhost, name) },
             move: passesOn && { title: "Move messages", content: moveForm(view, vhost, name) },
@@ -244,18 +242,17 @@ export function queuePage(view) {
             view.get(["queues", vhost, name], charts.query()),
             view.get(["queues", vhost, name, "bindings"]),
         ]);
-        const [stuckKeys, snapshot, listedTenants, rings, listed] = await Promise.all([
+        const [stuckKeys, snapshot, listedTenants, listed] = await Promise.all([
             stuck.update(current(reported)),
             reported.elastic && !isDown(reported) ? members.fetch() : null,
             tenants.update(reported),
-            ringsThatFeed(view, current(reported), bound),
-            listedProblem(view, reported),
+            listedProblems(view, reported),
             running.update(current(reported)),
         ]);
         const queue = { ...reported, verdict: snapshot?.verdict?.kind ?? reported.verdict, stuck_keys: stuckKeys.total };
         const known = current(queue);
         const ofMembers = members.show(snapshot, queue, stuckKeys.holders);
-        incident.update({ queue, members: ofMembers, stuck: stuckKeys, tenants: listedTenants, rings, listed });
+        incident.update({ queue, members: ofMembers, stuck: stuckKeys, tenants: listedTenants, listed });
         menu.offer("pauseKey", Boolean(queue.elastic));
         patch(summary, verdictBadge(queue), !isDown(queue) && backlog(queue));
         patch(paused, pauseBanner(view, queue));

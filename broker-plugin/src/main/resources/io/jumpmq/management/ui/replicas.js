@@ -1,7 +1,7 @@
 // The replicas of queues: their number, state, lag and catch-up progress.
 
 import { h } from "./dom.js";
-import { bytes, count, percent, someOf } from "./format.js";
+import { bytes, count, percent } from "./format.js";
 import { help } from "./help.js";
 import { isDown } from "./outage.js";
 import { badge, card, table, warning } from "./parts.js";
@@ -35,7 +35,7 @@ export function replicaBanners(queue) {
             warning(
                 "zone",
                 "Majority in one zone.",
-                `This queue is down if zone ${replication.majority_zone} fails. Move a replica to another zone.`,
+                `This queue is down if zone ${replication.majority_zone} fails. Move a replica to another zone, with the commands under “Details and settings”.`,
             ),
         move && h("p", { class: "banner", "data-key": "move" }, `Moving from ${move.from} to ${move.to}: ${bytes(move.bytes_left)} left to copy.`),
     ];
@@ -51,8 +51,17 @@ const COLUMNS = [
 
 const ZONE = { title: "Zone", minor: true, cell: replica => replica.zone };
 
-/** The replicas of one queue; nothing for a classic queue. */
-export function replicasCard({ replication }) {
+const COMMANDS = { transfer_leadership: "move the leader", add_member: "add a replica", delete_member: "remove a replica" };
+
+const quoted = word => (/^[\w./@:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+function commands(vhost, name) {
+    const target = [...(vhost === "/" ? [] : [`--vhost=${quoted(vhost)}`]), ...(name.startsWith("-") ? ["--"] : []), quoted(name), "NODE"].join(" ");
+    return Object.entries(COMMANDS).map(([verb, purpose]) => h("p", { class: "muted" }, `To ${purpose}: `, h("code", null, `jumpmq queues ${verb} ${target}`)));
+}
+
+/** The replicas of one queue, and the commands that change them; nothing for a classic queue. */
+export function replicasCard({ vhost, name, replication }) {
     const columns = replication?.placement_tag ? [...COLUMNS, ZONE] : COLUMNS;
     return (
         replication &&
@@ -61,17 +70,9 @@ export function replicasCard({ replication }) {
             help("replica", "in sync"),
             h("p", { class: "muted" }, `Epoch ${replication.epoch}. A confirm waits for all replicas in sync, and needs at least ${replication.minimum}.`),
             table({ caption: "Replicas", columns, rows: replication.replicas, key: replica => replica.node }),
+            commands(vhost, name),
         )
     );
-}
-
-const underReplicated = ring => ring.destinations.filter(d => d.replication?.under_replicated && !isDown(d));
-
-/** A warning if queues of a ring have fewer replicas than requested. */
-export function ringReplicaBanner(ring) {
-    const queues = underReplicated(ring);
-    const share = queues.reduce((sum, d) => sum + d.share, 0);
-    return queues.length > 0 && warning("replicas", "Under-replicated.", `${percent(share)} of the keys go to queues with fewer replicas than requested: ${someOf(queues.map(d => d.destination))}.`);
 }
 
 const MOST_ROWS = 100;

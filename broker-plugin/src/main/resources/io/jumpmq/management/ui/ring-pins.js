@@ -1,25 +1,12 @@
-// The weights of a ring that an operator has pinned, and the broker's warnings about the ring.
+// The weights of a ring that an operator has pinned.
 
 import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
 import { help } from "./help.js";
 import { notice } from "./notices.js";
-import { banner, card, table, warning } from "./parts.js";
+import { card, table } from "./parts.js";
 import { keyOf } from "./ring-figure.js";
-
-const MAX_WARNINGS = 5;
-
-/** Banners for messages that reach no queue, for weights that a bind has undone, and for nested rings with the same seed. */
-export function ringWarnings(ring) {
-    const more = ring.warnings.length - MAX_WARNINGS;
-    const show = ({ kind, message }, i) =>
-        kind === "unroutable" ? banner("critical", `${kind}-${i}`, "Unroutable messages:", `${message}.`) : warning(`${kind}-${i}`, "Warning:", `${message}.`);
-    return [
-        ...ring.warnings.slice(0, MAX_WARNINGS).map(show),
-        more > 0 && warning("more-warnings", "More warnings:", `${count(more)}. The command “jumpmq ring show” lists them.`),
-    ];
-}
 
 async function unpin(view, ring, pin) {
     const told = [h("p", null, `It keeps the weight ${pin.weight} until it is bound again. That bind then sets the weight, which may move keys.`)];

@@ -1,25 +1,31 @@
 // What a change of weights would move, and making it: never anything but what is shown.
 
+import { actionButton } from "./dialogs.js";
 import { h, newId, patch } from "./dom.js";
 import { flowFigure } from "./flow-figure.js";
 import { count, counted, percent, someOf } from "./format.js";
 import { checkbox } from "./forms.js";
 import { notice } from "./notices.js";
-import { downWarning } from "./outage.js";
-import { badge, table } from "./parts.js";
-import { forecast, withMessages } from "./ring-forecast.js";
-import { scaledWeights, scaling } from "./ring-minimal.js";
-import { acceptsPauses, movesPausedKeys } from "./ring-pauses.js";
+import { badge, card, table } from "./parts.js";
+import { allWarnings, confirmRingChange, forecast, outcomeOf, previewWeights, setWeights, withMessages } from "./ring-forecast.js";
 
 const ROWS = 100;
+const CARD_PADDING = 40;
 const FLOW_COLUMNS = [
     { title: "From", cell: flow => flow.from ?? "(unroutable)" },
     { title: "To", cell: flow => flow.to ?? "(unroutable)" },
     { title: "Share of all keys", numeric: true, cell: flow => percent(flow.share) },
 ];
 
+/** The weights to send. A pin covers all destinations; otherwise the user needs no permission for those that stay as they are. */
+function scaledWeights({ minimal }, pin) {
+    return minimal.weights
+        .filter(one => pin || one.weight !== one.weight_before || one.wanted !== one.weight_before)
+        .map(({ destination, destination_type, weight }) => ({ destination, destination_type, weight }));
+}
+
 /**
- * The preview of a change, with the button that makes it.
+ * The preview of a change. Its short `element` has the buttons and stays in sight, and `details` has the rest.
  *
  * @param changed called when a preview came or went: the ring is drawn again
  * @param reset called when the change is given up
@@ -35,7 +41,6 @@ export class ChangePlan {
     });
     #drafts = [];
     #preview = null;
-    #previewed = [];
     #current = true;
     #problem = null;
     #applying = false;
@@ -52,6 +57,7 @@ export class ChangePlan {
         this.heading = h("h2", { id, tabindex: -1 }, "Preview");
         this.option = h("div", null, this.#minimal.element);
         this.body = h("div", { class: "preview" });
+        this.details = h("div");
         this.announcement = h("p", { class: "unseen", role: "status" });
         this.element = h("section", { class: "card plan", "aria-labelledby": id }, this.heading, this.option, this.body, this.announcement);
         this.#draw();
@@ -69,7 +75,7 @@ export class ChangePlan {
         this.#drafts = drafts;
         const wrong = drafts.filter(draft => draft.weight === null).map(draft => draft.destination);
         if (drafts.length === 0 || wrong.length > 0) {
-            this.#settle(null, [], wrong.length > 0 ? `First correct the weight of ${someOf(wrong)}.` : null);
+            this.#settle(null, wrong.length > 0 ? `First correct the weight of ${someOf(wrong)}.` : null);
             return;
         }
         this.#current = false;
@@ -77,24 +83,25 @@ export class ChangePlan {
         this.#timer = setTimeout(() => this.#ask(round), afterMillis);
     }
 
+    #request() {
+        return previewWeights(this.#view, ...this.#path.slice(1), this.#drafts, { minimal: this.#minimal.input.checked });
+    }
+
     async #ask(round) {
-        const weights = this.#drafts;
-        const minimal = this.#minimal.input.checked;
         let preview = null;
         let problem = null;
         try {
-            preview = await this.#view.send("POST", [...this.#path, "preview"], { body: { weights, minimal } });
+            preview = await this.#request();
         } catch (error) {
             problem = error.message;
         }
         if (round === this.#round) {
-            this.#settle(preview, weights, problem);
+            this.#settle(preview, problem);
         }
     }
 
-    #settle(preview, weights, problem) {
+    #settle(preview, problem) {
         this.#preview = preview;
-        this.#previewed = weights;
         this.#problem = problem;
         this.#current = true;
         this.announcement.textContent =
@@ -108,38 +115,28 @@ export class ChangePlan {
         const preview = this.#preview;
         this.element.classList.toggle("idle", idle);
         this.option.hidden = idle;
-        this.body.setAttribute("aria-busy", !this.#current);
-        if (idle) {
-            patch(this.body);
-            return;
-        }
-        const warningCount = (preview?.warnings.length ?? 0) + (preview?.minimal?.warnings.length ?? 0);
-        const mayApply = preview !== null && this.#current && !this.#applying;
-        patch(
-            this.body,
-            h("div", { "data-key": "said" }, this.#said(), preview !== null && [forecast(preview), scaling(preview), downWarning(preview)]),
-            h(
-                "div",
-                { class: "actions", "data-key": "actions" },
-                h("button", { type: "button", class: "primary", disabled: !mayApply, onclick: () => this.#apply(false) }, "Apply"),
-                h("button", { type: "button", disabled: !mayApply, title: "Later binds keep these weights", onclick: () => this.#apply(true) }, "Set and pin"),
-                h("button", { type: "button", disabled: this.#applying, onclick: this.#reset }, "Reset"),
-                warningCount > 0 && badge(counted(warningCount, "warning"), "change"),
-            ),
-            preview !== null &&
-                h(
-                    "div",
-                    { class: "flow", "data-key": "flow" },
-                    // The figure would show the omitted flows as keys that stay.
-                    !preview.flows_omitted && flowFigure(preview, this.#tones, this.body.clientWidth),
-                    h(
-                        "details",
-                        null,
-                        h("summary", null, `Flows between destinations (${preview.flows.length + (preview.flows_omitted ?? 0)})`),
-                        table({ caption: "Flows of keys", columns: FLOW_COLUMNS, rows: preview.flows.slice(0, ROWS) }),
-                    ),
-                ),
+        patch(this.details, preview !== null && this.#effects(preview));
+        const warningCount = preview === null ? 0 : allWarnings(preview).length;
+        const disabled = preview === null || !this.#current || this.#applying;
+        const actions = [
+            actionButton("Apply…", () => this.#apply(false), { kind: "primary", disabled }),
+            actionButton("Set and pin…", () => this.#apply(true), { disabled }),
+            actionButton("Reset", this.#reset, { disabled: this.#applying }),
+            warningCount > 0 && badge(counted(warningCount, "warning"), "change"),
+        ];
+        patch(this.body, !idle && [this.#said(), h("div", { class: "actions", "data-key": "actions" }, actions)]);
+    }
+
+    #effects(preview) {
+        const flows = h(
+            "details",
+            { "data-key": "flows" },
+            h("summary", null, `Flows between destinations (${preview.flows.length + (preview.flows_omitted ?? 0)})`),
+            table({ caption: "Flows of keys", columns: FLOW_COLUMNS, rows: preview.flows.slice(0, ROWS) }),
         );
+        // The figure would show the omitted flows as keys that stay.
+        const figure = !preview.flows_omitted && flowFigure(preview, this.#tones, this.details.parentElement.clientWidth - CARD_PADDING);
+        return card("Effects of the change", h("div", { class: "preview", "aria-busy": String(!this.#current) }, forecast(preview), figure, flows));
     }
 
     #said() {
@@ -161,19 +158,19 @@ export class ChangePlan {
     }
 
     async #apply(pin) {
-        const preview = this.#preview;
-        const weights = preview.minimal ? scaledWeights(preview, pin) : this.#previewed;
-        if (!(await acceptsPauses(preview))) {
+        const drafts = this.#drafts;
+        const question = pin
+            ? { title: "Set and pin these weights?", introduction: "Later binds keep pinned weights.", button: "Set and pin" }
+            : { title: "Apply these weights?", button: "Apply" };
+        const preview = await confirmRingChange(question, () => this.#request());
+        if (preview === null) {
             return;
         }
         this.#applying = true;
         this.#draw();
         try {
-            const result = await this.#view.send("PUT", [...this.#path, "weights"], {
-                body: { weights, pin, if_epoch: preview.before.epoch },
-                query: { ignore_pauses: movesPausedKeys(preview) },
-            });
-            notice(`Applied: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
+            const weights = preview.minimal ? scaledWeights(preview, pin) : drafts;
+            notice(`Applied: ${outcomeOf(await setWeights(this.#view, ...this.#path.slice(1), preview, { weights, pin }))}`);
             if (preview.minimal) {
                 // The ring now has the scaled weights, so the typed ones would remain as a further change.
                 this.#reset();
@@ -186,7 +183,12 @@ export class ChangePlan {
                     : error.message,
                 "problem",
             );
-            this.follow(this.#drafts);
+            // Without an answer the ring may have the scaled weights too.
+            if (preview.minimal && (error.status === 0 || error.status >= 500)) {
+                this.#reset();
+            } else {
+                this.follow(this.#drafts);
+            }
         }
         // What was applied is no draft any more once the ring is seen to have it.
         await this.#view.refresh();

@@ -9,9 +9,12 @@ import { href } from "./routes.js";
 const MAX_ACTIVE_NAMES = 12;
 const MAX_STANDBY_NAMES = 3;
 
-function queueLinks(vhost, first, total, limit) {
-    const links = first.slice(0, limit).map((name, i) => [i > 0 && ", ", h("a", { href: href("queues", vhost, name) }, name)]);
-    return total === 0 ? "–" : h("span", null, links, total > links.length && ` and ${count(total - links.length)} more`);
+/** The queues beyond the limit are folded. */
+function queueLinks(vhost, names, total, limit) {
+    const links = some => some.map((name, i) => [i > 0 && ", ", h("a", { href: href("queues", vhost, name) }, name)]);
+    const unnamed = total > names.length && ` and ${count(total - names.length)} more`;
+    const folded = names.length > limit && h("details", null, h("summary", null, `${count(total - limit)} more`), links(names.slice(limit)), unnamed);
+    return total === 0 ? "–" : [links(names.slice(0, limit)), folded || unnamed];
 }
 
 function standby(vhost, worker, queueCount) {
@@ -35,16 +38,10 @@ export function workersCard({ vhost, workers }) {
         { title: "Active queues", cell: worker => queueLinks(vhost, worker.active_queues, worker.active_queues.length, MAX_ACTIVE_NAMES) },
         { title: "Stands by for", cell: worker => standby(vhost, worker, workers.queue_count) },
     ];
-    const gaps = [
-        workers.connections_omitted > 0 && `Further workers, which are not listed: ${count(workers.connections_omitted)}.`,
-        workers.own_connections_only && "Without the tag monitoring, you see only your own connections.",
-        workers.unreported_nodes.length > 0 &&
-            `These nodes are silent, so their workers and queues are missing: ${workers.unreported_nodes.join(", ")}.`,
-    ];
     return card(
         "Workers",
         workers.note && shownNote(workers.note),
         table({ caption: "Workers", columns, rows: workers.connections, key: worker => worker.connection, empty: "No workers are known." }),
-        gaps.filter(Boolean).map(text => h("p", { class: "muted" }, text)),
+        workers.remarks.map(text => h("p", { class: "muted" }, text)),
     );
 }

@@ -1,26 +1,27 @@
 // The ring of a consistent-hash exchange: who owns which share, what was observed, what a change would move.
 
-import { confirm } from "./dialogs.js";
+import { actionButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { count, counted, dateTime, decimal, percent, probability } from "./format.js";
+import { count, counted, dateTime, decimal, percent, probability, sentence, someOf } from "./format.js";
 import { help } from "./help.js";
 import { ignoredNotes } from "./ignored.js";
 import { attempt, notice } from "./notices.js";
-import { downWarning, incomplete, ringBanners, ringsBanner } from "./outage.js";
-import { badge, card, facts, table, unbroken } from "./parts.js";
-import { ringReplicaBanner, ringReplicasCard } from "./replicas.js";
+import { incomplete, ringsBanner } from "./outage.js";
+import { badge, card, facts, shortTable, table, unbroken, warning } from "./parts.js";
+import { problemBanner } from "./remedies.js";
+import { ringReplicasCard } from "./replicas.js";
 import { keyOf, ringFigure, Tones, troubleLegend } from "./ring-figure.js";
-import { forecast, withMessages } from "./ring-forecast.js";
+import { confirmRingChange, consentOf, outcomeOf, warningBanners, weightChanges } from "./ring-forecast.js";
 import { KeyTester, ringLocation } from "./ring-keys.js";
-import { lostOrderBanner, lostOrderNote, waitsCard } from "./ring-order.js";
-import { movesPausedKeys, pausesBanner } from "./ring-pauses.js";
-import { pinsCard, ringWarnings } from "./ring-pins.js";
+import { lostOrderNote, waitsCard } from "./ring-order.js";
+import { pinsCard } from "./ring-pins.js";
 import { ChangePlan } from "./ring-plan.js";
-import { isTroubled, problemBanners, worstProblemCell } from "./ring-problems.js";
+import { isTroubled, worstProblemCell } from "./ring-problems.js";
 import { retirementsCard } from "./ring-retirements.js";
 import { WeightEditor } from "./ring-weights.js";
 import { workersCard } from "./ring-workers.js";
 import { exchangeHref, href } from "./routes.js";
+import { problemName } from "./states.js";
 
 const LIST_COLUMNS = [
     { title: "Exchange", cell: ring => h("a", { href: href("rings", ring.vhost, ring.exchange) }, ring.exchange) },
@@ -41,7 +42,7 @@ const HISTORY_COLUMNS = [
     { title: "Epoch", numeric: true, cell: change => String(change.epoch) },
     { title: "Keys moved", numeric: true, cell: change => percent(change.moved) },
     { title: "Buckets", numeric: true, minor: true, cell: change => count(change.bucket_count) },
-    { title: "Weights", cell: change => [told(change.changes), lostOrderNote(change.lost_order)] },
+    { title: "Weights", cell: change => [weightChanges(change.changes), lostOrderNote(change.lost_order)] },
 ];
 const NODE_COLUMNS = [
     { title: "Node", cell: node => h("a", { href: href("nodes", node.name) }, node.name) },
@@ -56,12 +57,7 @@ const AGREEMENT = {
     different: ["bad", "Nodes that have applied the same changes have different rings: they send keys to different queues."],
 };
 const WEIGHTS_HINT = "Change a weight to preview which keys would move.";
-const TOLD = 8;
-
-function told(changes) {
-    const some = changes.slice(0, TOLD).map(c => `${c.destination}: ${c.weight_before} → ${c.weight_after}`);
-    return changes.length > TOLD ? `${some.join(", ")}, and ${changes.length - TOLD} more` : some.join(", ");
-}
+const MAX_WARNINGS = 10;
 
 export function ringsPage(view) {
     const list = h("div");
@@ -86,31 +82,32 @@ export function ringsPage(view) {
 
 /** Makes the ring what it was before a change, after telling what that moves. */
 async function revert(view, path, change) {
-    await attempt(async () => {
-        const way = [...path, "history", String(change.epoch), "revert"];
-        const preview = await view.get(way);
-        const sure = await confirm({
-            title: `Revert to before epoch ${change.epoch}?`,
-            told: [
-                h(
-                    "p",
-                    { class: "moved" },
-                    h("b", null, percent(preview.moved)),
-                    " of the keys move back to their previous destinations. This change and all later ones are undone.",
-                ),
-                h("p", null, told(preview.destinations.filter(d => d.weight_before !== d.weight_after))),
-                forecast(preview),
-                downWarning(preview),
-            ],
-            button: "Revert",
-        });
-        if (sure) {
-            const query = { if_epoch: preview.before.epoch, ignore_pauses: movesPausedKeys(preview) };
-            const result = await view.send("POST", way, { query });
-            notice(`Reverted: ${percent(result.moved)} of the keys moved${withMessages(result)}, epoch ${result.after.epoch}.`);
-            await view.refresh();
-        }
-    });
+    const way = [...path, "history", String(change.epoch), "revert"];
+    const question = { title: `Revert to before epoch ${change.epoch}?`, introduction: "This change and all later ones are undone.", button: "Revert" };
+    const preview = await confirmRingChange(question, () => view.get(way));
+    if (preview) {
+        notice(`Reverted: ${outcomeOf(await view.send("POST", way, { query: { if_epoch: preview.before.epoch, ...consentOf(preview) } }))}`);
+        await view.refresh();
+    }
+}
+
+/** The broker's warnings, and a banner for each kind of problem. A warning of unroutable messages says more than their problem. */
+function troubleBanners(view, ring) {
+    const isTold = row => row.kind === "unroutable" && ring.warnings.some(one => one.kind === row.kind);
+    const byKind = Map.groupBy(ring.problems.filter(row => row.severity !== "info" && !isTold(row)), row => row.kind);
+    const warnings = ring.warnings.filter(one => !byKind.has(one.kind));
+    const rowBanner = ([row, ...others]) => {
+        const target = row.type === "queue" ? href("queues", row.vhost, row.name) : exchangeHref(row.vhost, row.name);
+        const headline = [row.type === "queue" ? "Queue " : "Exchange ", h("a", { href: target }, row.name), `: ${problemName(row.kind)}.`];
+        const more = others.length > 0 && [` The same problem affects ${someOf(others.map(one => one.name))}: see the `, h("a", { href: href("overview") }, "Overview"), "."];
+        return problemBanner(view, row, headline, more);
+    };
+    return [
+        warningBanners(warnings.slice(0, MAX_WARNINGS)),
+        warnings.length > MAX_WARNINGS && warning("more", "More warnings:", "The command “jumpmq ring show” lists them."),
+        [...byKind.values()].map(rowBanner),
+        ring.incomplete.length > 0 && warning("gaps", "The ring's state is not fully known.", ring.incomplete.map(sentence).join(" ")),
+    ];
 }
 
 const VERDICTS = {
@@ -216,15 +213,7 @@ export function ringPage(view) {
 
     const historyColumns = [
         ...HISTORY_COLUMNS,
-        {
-            title: "Actions",
-            cell: change =>
-                h(
-                    "button",
-                    { type: "button", "aria-label": `Revert to before epoch ${change.epoch}`, onclick: () => revert(view, path, change) },
-                    "Revert…",
-                ),
-        },
+        { title: "Actions", cell: change => actionButton("Revert…", () => revert(view, path, change), { label: `Revert to before epoch ${change.epoch}` }) },
     ];
 
     view.title(exchange, identity, h("a", { class: "button", href: exchangeHref(vhost, exchange) }, "View exchange"));
@@ -239,6 +228,7 @@ export function ringPage(view) {
             h(
                 "div",
                 { class: "stack" },
+                plan.details,
                 workers,
                 pins,
                 retirements,
@@ -257,17 +247,7 @@ export function ringPage(view) {
         const orderChanged = JSON.stringify(state.ring?.lost_order) !== JSON.stringify(ring.lost_order);
         state.ring = ring;
         ring.destinations.forEach(destination => tones.of(keyOf(destination)));
-        patch(
-            banners,
-            ringBanners(ring),
-            problemBanners(ring),
-            ignoredNotes(ring),
-            ringWarnings(ring),
-            ringReplicaBanner(ring),
-            lostOrderBanner(ring),
-            pausesBanner(ring),
-            waitsCard(view, ring),
-        );
+        patch(banners, troubleBanners(view, ring), ignoredNotes(ring), waitsCard(view, ring));
         patch(replicas, ringReplicasCard(vhost, ring));
         patch(retirements, retirementsCard(view, ring));
         patch(pins, pinsCard(view, ring));
@@ -296,7 +276,7 @@ export function ringPage(view) {
         );
         if (another || orderChanged) {
             const changes = await view.get([...path, "history"]);
-            patch(history, table({ caption: "Change history", columns: historyColumns, rows: changes, key: c => c.epoch }));
+            patch(history, shortTable({ caption: "Change history", columns: historyColumns, rows: changes, key: c => c.epoch }));
         }
         if (another || outageChanged) {
             await tester.ringChanged();

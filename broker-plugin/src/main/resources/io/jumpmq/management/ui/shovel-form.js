@@ -4,6 +4,7 @@ import { mayManage, vhostChoice } from "./access.js";
 import { argumentsEditor } from "./arguments.js";
 import { h } from "./dom.js";
 import { choice, field, group, joined, textInput } from "./forms.js";
+import { acceptsNewQueue } from "./harm.js";
 import { difference, patched } from "./json.js";
 
 const ACK_MODES = [
@@ -103,6 +104,9 @@ export const shovelKind = view => ({
             throw new Error("These URIs have different logins, or the password of a key file. Change them with “jumpmq ctl set_parameter”.");
         }
         const value = patched(present?.value ?? {}, changes);
+        if (!(await acceptsNewQueue(view, value))) {
+            return false;
+        }
         // Without its declarer, a shovel that an administrator edits would lose that user's restrictions.
         await view.send("PUT", ["parameters", "shovel", values.vhost, values.name], { body: { value, declared_by: values.declared_by } });
     },

@@ -2,10 +2,11 @@
 
 import { mayManage } from "./access.js";
 import { figures } from "./columns.js";
-import { actionButton, confirm, dangerButton } from "./dialogs.js";
+import { actionButton, dangerButton } from "./dialogs.js";
 import { h } from "./dom.js";
 import { listEditor } from "./editor.js";
 import { count } from "./format.js";
+import { acceptsShovelDeletion } from "./harm.js";
 import { listing } from "./listing.js";
 import { notice } from "./notices.js";
 import { badge } from "./parts.js";
@@ -38,6 +39,7 @@ const STATUS_COLUMNS = [
     { title: "Source", cell: status => end(status, "src") },
     { title: "Destination", cell: status => end(status, "dest") },
     { title: "Node", sort: "node", wide: true, cell: status => status.node || "–" },
+    figures("Backlog", status => status.backlog, count, { sort: "backlog" }),
     figures("Forwarded", status => status.forwarded, count, { sort: "forwarded" }),
     figures("Pending", status => status.pending, count, { sort: "pending", extra: true }),
     { title: "Remaining", numeric: true, extra: true, cell: status => count(status.remaining) },
@@ -57,13 +59,7 @@ export function shovelsPage(view) {
     };
     const restart = shovel => send([...path(shovel), "restart"], `Shovel ${shovel.name} is restarting.`);
     const remove = async shovel => {
-        const sure = await confirm({
-            title: "Delete this shovel?",
-            told: "It will stop moving messages. Its source and destination queues stay.",
-            name: shovel.name,
-            button: "Delete the shovel",
-        });
-        if (sure) {
+        if (await acceptsShovelDeletion(view, shovel)) {
             await send(path(shovel), `Shovel ${shovel.name} deleted.`);
         }
     };

@@ -6,9 +6,7 @@ import { h } from "./dom.js";
 import { count, counted } from "./format.js";
 import { firstOfKey, shownKey, shownMessage } from "./messages.js";
 import { notice } from "./notices.js";
-import { table } from "./parts.js";
-
-export const WAITING_ADVICE = "A consumer with one handler does not begin the messages behind the one that hangs, even after a skip. Restart that consumer.";
+import { shortTable, warning } from "./parts.js";
 
 const MOST_PREVIEWED = 20;
 const SKIPPED_AT_ONCE = 100;
@@ -30,15 +28,12 @@ const PREVIEW_COLUMNS = [
     { title: "Last outcome", cell: row => lastOutcome(row) ?? "–" },
 ];
 
-const stillHeld = waiting =>
-    `The queue still holds ${counted(waiting, "dead letter")} for a target that is missing, full, down or slow. Check the dead-letter exchange and its queues.`;
-
 /** Shows some of the `total` keys that a verb applies to. Resolves to whether the operator agrees. */
 function confirmKeys(verb, title, rows, total, remark) {
     const told = [
         remark,
         total > rows.length && h("p", null, `These ${count(rows.length)} of ${count(total)} are the oldest.`),
-        table({ caption: `Keys to ${verb}`, columns: PREVIEW_COLUMNS, rows }),
+        shortTable({ caption: `Keys to ${verb}`, columns: PREVIEW_COLUMNS, rows }),
     ];
     return confirm({ title, told, button: VERBS[verb].text, kind: VERBS[verb].kind });
 }
@@ -108,12 +103,12 @@ export class KeyActions {
     async skipMany(listed, total = listed.length) {
         const rows = listed.filter(row => !row.may_be_healthy);
         const spared = listed.length - rows.length;
-        const reason = `The skip leaves out ${counted(spared, "key")}. ${spared === 1 ? "Its message" : "Their messages"} may be healthy. ${WAITING_ADVICE}`;
+        const reason = `The skip leaves out ${counted(spared, "key")}. ${listed.find(row => row.may_be_healthy)?.note}`;
         const title = `Skip the first message of ${counted(rows.length, "key")}?`;
-        if (!(await confirmKeys("skip", title, rows, total - spared, spared > 0 && h("p", null, reason)))) {
+        if (!(await confirmKeys("skip", title, rows, total - spared, [await this.#outlook(), spared > 0 && h("p", null, reason)]))) {
             return;
         }
-        const sent = { results: [], waiting: 0 };
+        const sent = { results: [] };
         const { results } = sent;
         await this.#sendSkips(rows, false, sent);
         const left = rows.filter((row, index) => results[index] === "no_dead_letter_target");
@@ -122,51 +117,55 @@ export class KeyActions {
             await this.#sendSkips(left, true, sent);
         }
         const number = kind => results.filter(result => result === kind).length;
-        const unconfirmed = number("dead_letter_unconfirmed");
-        const kept = number("dead_lettered") + unconfirmed;
+        const kept = number("dead_lettered") + number("dead_letter_unconfirmed");
         const dropped = number("dropped") + number("dead_letter_dropped");
-        const waiting = Math.max(sent.waiting, unconfirmed);
         const summary = verb => `Of ${counted(rows.length, "message")}: ${count(kept)} ${verb}, ${count(dropped)} dropped.`;
-        await (waiting > 0 ? this.#finish(`${summary("skipped")} ${stillHeld(waiting)}`, "problem") : this.#finish(summary("dead-lettered")));
+        await (sent.warning ? this.#finish(`${summary("skipped")} ${sent.warning}`, "problem") : this.#finish(summary("dead-lettered")));
     }
 
-    /** Adds each row's result to `sent.results`, and sets `sent.waiting` to the number of dead letters that wait. */
+    /** Adds each row's result to `sent.results`, and sets `sent.warning` if dead letters wait. */
     async #sendSkips(rows, drop, sent) {
         for (let done = 0; done < rows.length; ) {
             const keys = rows.slice(done, done + SKIPPED_AT_ONCE).map(({ hex, sequence }) => ({ hex, sequence }));
             const answer = await this.#view.send("POST", this.path("stuck", "skip"), { body: { keys, drop } });
             sent.results.push(...answer.results);
             done += answer.results.length;
-            sent.waiting = answer.dead_letters_waiting;
+            sent.warning = answer.warning ?? sent.warning;
         }
     }
 
     /** Skips only the row's message, even if the row is out of date. A row without one stands for the key's first message. */
     async skip(row) {
-        const message = await (row.sequence === null ? this.first(row) : this.#named(row));
+        await this.skipShown(await (row.sequence === null ? this.first(row) : this.#named(row)), { hex: row.hex });
+    }
+
+    /** Skips a message that was peeked at, and resolves to whether the user has agreed. Without its `key`, that needs a paused queue. */
+    async skipShown(message, key = {}) {
         const send = async drop => {
-            const body = { hex: row.hex, if_sequence: message.sequence, drop };
-            const result = await this.#view.send("POST", this.path("skip"), { body });
-            if (result.dead_lettered && result.dead_letters_waiting > 0) {
-                await this.#finish(`The message was skipped. ${stillHeld(result.dead_letters_waiting)}`, "problem");
+            const result = await this.#view.send("POST", this.path("skip"), { body: { ...key, if_sequence: message.sequence, drop } });
+            if (result.dead_lettered && result.warning) {
+                await this.#finish(`The message was skipped. ${result.warning}`, "problem");
             } else {
                 await this.#finish(`The message was ${result.dead_lettered ? "dead-lettered" : "dropped"}.`);
             }
+            return true;
         };
-        if (!(await confirm({ title: "Skip this message?", told: shownMessage(message), button: "Skip", kind: "danger" }))) {
-            return;
-        }
+        const told = [await this.#outlook(), shownMessage(message)];
         try {
-            await send(false);
+            return (await confirm({ title: "Skip this message?", told, button: "Skip", kind: "danger" })) && (await send(false));
         } catch (error) {
             if (error.error !== "no_dead_letter_target") {
                 throw error;
             }
-            const told = h("p", null, `No queue would receive its dead letter, so it will be lost. ${KEEP_A_COPY}`);
-            if (await confirm({ title: "Drop this message?", told, button: "Drop", kind: "danger" })) {
-                await send(true);
-            }
+            const loss = `No queue would receive its dead letter, so it will be lost. ${KEEP_A_COPY}`;
+            return (await confirm({ title: "Drop this message?", told: loss, button: "Drop", kind: "danger" })) && send(true);
         }
+    }
+
+    /** The broker's warning if the queue's dead letters have nowhere to go. */
+    async #outlook() {
+        const { dead_letter_warning: text } = await this.#view.get(this.path("stuck"), { count: 1 });
+        return text && warning("dead letters", "Warning:", text);
     }
 
     #named({ hex, sequence }) {

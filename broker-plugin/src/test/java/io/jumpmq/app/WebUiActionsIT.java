@@ -1,0 +1,84 @@
+package io.jumpmq.app;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultConsumer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The rules that all actions and pages of the web UI follow, each tested in a real {@link Browser}. */
+@Tag("slow")
+class WebUiActionsIT {
+    private final JumpMq broker =
+            JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
+
+    @TempDir
+    private Path folder = Path.of("");
+
+    private Channel channel;
+
+    @BeforeEach
+    void connect() throws Exception {
+        Browser.assumeInstalled(folder);
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        factory.setAutomaticRecoveryEnabled(false);
+        Connection worker = factory.newConnection("worker");
+        channel = worker.createChannel();
+    }
+
+    @AfterEach
+    void stop() {
+        broker.close();
+    }
+
+    private void play(String scenario) throws Exception {
+        Browser.play("web-ui-actions.js", scenario, broker, folder);
+    }
+
+    @Test
+    void everyDestructiveActionSaysHowManyAsksAgainIfMoreAndActsOnce() throws Exception {
+        channel.queueDeclare("private", false, true, false, null);
+        play("questions");
+    }
+
+    @Test
+    void everyPagePrintsTheBrokersAdviceWithItsCommandAndButtons() throws Exception {
+        channel.exchangeDeclare("orders", "x-consistent-hash");
+        channel.queueDeclare("left", true, false, false, null);
+        channel.queueBind("left", "orders", "1");
+        for (String key : List.of("a", "b", "c")) {
+            channel.basicPublish("orders", key, null, new byte[1]);
+        }
+        channel.queueDeclare("served", true, false, false, null);
+        channel.queueBind("served", "orders", "1");
+        channel.basicConsume("served", true, new DefaultConsumer(channel));
+        play("advice");
+    }
+
+    @Test
+    void noPageShowsOldValuesAsCurrentBesideAnError() throws Exception {
+        play("oldValues");
+    }
+
+    @Test
+    void everyChangeOfALargeRingCanBeReadInASmallWindow() throws Exception {
+        channel.exchangeDeclare("crowd", "x-consistent-hash");
+        for (int i = 0; i < 48; i++) {
+            String queue = "crowd-" + i;
+            channel.queueDeclare(queue, true, false, false, Map.of("x-single-active-consumer", true));
+            channel.queueBind(queue, "crowd", Integer.toString(100 + i));
+            if (i < 47) {
+                channel.basicConsume(queue, false, new DefaultConsumer(channel));
+            }
+        }
+        play("largeRing");
+    }
+}
