@@ -3,7 +3,7 @@
 const OF_EXCHANGES = {
     ordered: ["boolean", "Consistent-hash exchanges only: false lets moved keys overtake their older messages instead of waiting."],
     "ordered-timeout": ["number", "Ordered rings only: how long a wait may stall, in milliseconds; 0 means no limit."],
-    "spread-consumers": ["boolean", "Consistent-hash exchanges only: the workers share the ring's queues."],
+    "spread-consumers": ["boolean", "Consistent-hash and modulus exchanges only: the workers share the queues, and each queue has a single active consumer."],
     "retire-after": ["number", "Consistent-hash exchanges only: a queue retires after this many milliseconds without a consumer; 0 means never."],
     "alternate-exchange": ["text", "Exchanges only: the exchange that receives unroutable messages."],
 };
