@@ -83,6 +83,10 @@ final class ApplicationObjects {
         return row.subscribesToAllQueues || spread != null;
     }
 
+    boolean hasRing() {
+        return queues.isRing && row.topology != Topology.MODULUS;
+    }
+
     /** The publisher's exchange. */
     String entrance() {
         return row.topology == Topology.TOPIC ? prefix + "events" : distributor();
@@ -144,7 +148,8 @@ final class ApplicationObjects {
         boolean isDurable = row.topology != Topology.RING_THAT_IS_NOT_DURABLE;
         Map<String, Object> arguments =
                 spread == SharedRing.Setting.ARGUMENT ? Map.of("x-" + SharedRing.KEY, true) : Map.of();
-        methods.add(exchange(distributor(), queues.isRing ? "x-consistent-hash" : "fanout", isDurable, arguments));
+        String other = row.topology == Topology.MODULUS ? "x-modulus-hash" : "fanout";
+        methods.add(exchange(distributor(), hasRing() ? "x-consistent-hash" : other, isDurable, arguments));
         if (!subscriberQueue().isEmpty()) {
             methods.add(sideQueue(subscriberQueue(), Map.of()));
         }
@@ -164,7 +169,9 @@ final class ApplicationObjects {
     List<Method> ofWorker(String queue) {
         Map<String, Object> arguments = new HashMap<>(stated(queue));
         arguments.put("x-queue-type", queues.type);
-        if (areQueuesShared() && queues.isPlainRing()) {
+        // The setting gives it to the ring's own queues. The work queue behind a wait queue is not one of them.
+        boolean isGiven = spread == SharedRing.Setting.POLICY && row.topology != Topology.WAIT_QUEUES;
+        if (areQueuesShared() && queues.isPlainRing() && !isGiven) {
             arguments.put("x-single-active-consumer", true);
         }
         if (row.topology == Topology.DEAD_LETTER_QUEUE) {

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  * <li>No row fails {@code jumpmq problems}, once the application has stated how long its messages wait.
  * <li>No worker that acknowledges promptly is called {@code hanging}, also where the application has stated nothing.
+ * <li>No two workers hold deliveries of a queue whose consumers are spread, whatever its declaration says.
  * <li>No key of a ring moves, and the broker refuses nothing.
  * <li>An {@linkplain GoodDayOperator operator} who follows every row's advice to its end loses no confirmed message, also where
  *     the application has stated nothing.
@@ -121,16 +122,20 @@ final class GoodDayStory extends Story {
     private void install(OrdinaryApplication row) {
         Queues queues = dice.pick(Stream.of(Queues.values())
                 .filter(kind -> kind.isRing || !row.needsRing())
+                .filter(kind -> kind.isPlainRing() || !row.needsPlainRing())
                 .toList());
         // A queue that gets only dead letters is on no ring, so its consumer timeout states nothing.
         boolean timeoutCounts = queues.isPlainRing()
                 && row.topology != Topology.DEAD_LETTER_QUEUE
-                && row.topology != Topology.WAIT_QUEUES;
+                && row.topology != Topology.WAIT_QUEUES
+                && row.topology != Topology.MODULUS;
         Statement statement = dice.pick(Stream.of(Statement.values())
                 .filter(how -> how != Statement.CONSUMER_TIMEOUT || timeoutCounts)
+                .filter(how -> how == Statement.NEVER || !row.statesNothing)
                 .toList());
         boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2) && row.canServeAllQueues();
-        SharedRing.Setting spread = spreads ? spreadDice.pick(List.of(SharedRing.Setting.values())) : null;
+        SharedRing.Setting drawn = spreads ? spreadDice.pick(List.of(SharedRing.Setting.values())) : null;
+        SharedRing.Setting spread = row.spreadsByPolicy ? SharedRing.Setting.POLICY : drawn;
         ApplicationObjects objects =
                 new ApplicationObjects("app" + applications.size() + ".", row, queues, statement, spread);
         RunningApplication application = new RunningApplication(row, objects, nodes, dice);
@@ -148,7 +153,7 @@ final class GoodDayStory extends Story {
         if (spread == SharedRing.Setting.POLICY) {
             operator.spreadByPolicy(objects.distributor());
         }
-        counts.add("applications that spread their consumers", spreads ? 1 : 0);
+        counts.add("applications that spread their consumers", spread != null ? 1 : 0);
         application.begin();
         if (row.provisioning != Provisioning.CLIENTS) {
             files.put(application, export(objects.prefix));

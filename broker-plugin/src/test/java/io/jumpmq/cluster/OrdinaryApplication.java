@@ -51,7 +51,17 @@ final class OrdinaryApplication {
                     .subscribesToAllQueues()
                     .prefetch(250)
                     .jobs(ofSeconds(2))
-                    .runs(ofMinutes(12), ofMinutes(20)),
+                    .runs(ofMinutes(12), ofMinutes(20))
+                    .statesNothing(),
+            row("spreads queues that lack a single active consumer", ofMinutes(5))
+                    .jobs(ofSeconds(3))
+                    .getsMessages(4, ofMinutes(1))
+                    .spreadsByPolicy(),
+            row("spreads the queues of a modulus exchange", ofMinutes(5))
+                    .jobs(ofSeconds(3))
+                    .getsMessages(4, ofMinutes(1))
+                    .has(Topology.MODULUS)
+                    .spreadsByPolicy(),
 
             // Queues and topologies.
             row("delays its messages in wait queues", ofMinutes(6)).has(Topology.WAIT_QUEUES),
@@ -87,7 +97,9 @@ final class OrdinaryApplication {
         FANOUTS,
         FANOUTS_WITH_COPIES,
         FANOUTS_WITH_WAIT_QUEUES,
-        RING_THAT_IS_NOT_DURABLE;
+        RING_THAT_IS_NOT_DURABLE,
+        /** A modulus exchange takes the place of the ring. */
+        MODULUS;
 
         boolean hasFanouts() {
             return this == FANOUTS || this == FANOUTS_WITH_COPIES || this == FANOUTS_WITH_WAIT_QUEUES;
@@ -131,6 +143,8 @@ final class OrdinaryApplication {
 
     boolean rejectsItsBuffer;
     boolean subscribesToAllQueues;
+    boolean statesNothing;
+    boolean spreadsByPolicy;
     Topology topology = Topology.SIMPLE;
     Provisioning provisioning = Provisioning.CLIENTS;
 
@@ -145,6 +159,10 @@ final class OrdinaryApplication {
 
     boolean needsRing() {
         return subscribesToAllQueues || topology.hasFanouts() || topology == Topology.RING_THAT_IS_NOT_DURABLE;
+    }
+
+    boolean needsPlainRing() {
+        return statesNothing || spreadsByPolicy;
     }
 
     /** Whether one worker finishes a job of each of a ring's queues within the default consumer timeout. */
@@ -217,6 +235,17 @@ final class OrdinaryApplication {
     /** Each queue of a ring then has a single active consumer, unless it is elastic. */
     private OrdinaryApplication subscribesToAllQueues() {
         subscribesToAllQueues = true;
+        return this;
+    }
+
+    /** It runs on a ring's classic or quorum queues, and never states its wait. */
+    private OrdinaryApplication statesNothing() {
+        statesNothing = true;
+        return this;
+    }
+
+    private OrdinaryApplication spreadsByPolicy() {
+        spreadsByPolicy = true;
         return this;
     }
 

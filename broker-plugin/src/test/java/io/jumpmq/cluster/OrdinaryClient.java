@@ -76,6 +76,10 @@ abstract class OrdinaryClient {
         peer.hangUp();
     }
 
+    final boolean isClosing() {
+        return isClosing;
+    }
+
     final boolean isOpen() {
         return isOpen;
     }

@@ -95,7 +95,7 @@ final class RunningApplication {
 
     /** Notes the ring as it is, and chooses keys that give each of its queues the same load. */
     void begin() {
-        ConsistentHashRouter ring = objects.queues.isRing ? ringOn(nodes.node(0)) : null;
+        ConsistentHashRouter ring = objects.hasRing() ? ringOn(nodes.node(0)) : null;
         digest = ring == null ? 0 : Rings.digest(ring.state());
         for (Place place : places) {
             String queue = objects.workQueues()
@@ -135,6 +135,9 @@ final class RunningApplication {
         }
         publisher.step(nowMillis);
         places.forEach(place -> supervise(place, nowMillis));
+        if (objects.spread != null) {
+            checkOneWorkerForEachQueue();
+        }
         if (places.stream().allMatch(place -> place.worker != null || !place.isWanted)) {
             places.stream().filter(place -> place.awaitsDeployment).findFirst().ifPresent(this::stopWorker);
         }
@@ -249,8 +252,20 @@ final class RunningApplication {
         confirmedMillis.remove(message);
     }
 
+    private void checkOneWorkerForEachQueue() {
+        Map<String, OrdinaryWorker> holders = new HashMap<>();
+        workers()
+                .filter(worker -> !worker.isClosing())
+                .flatMap(OrdinaryWorker::held)
+                .forEach(held -> {
+                    if (holders.computeIfAbsent(held.queue, queue -> held.worker) != held.worker) {
+                        violated("two workers hold deliveries of one queue", held.queue);
+                    }
+                });
+    }
+
     void checkRing() {
-        for (SimulatedNode node : objects.queues.isRing ? nodes.running() : List.<SimulatedNode>of()) {
+        for (SimulatedNode node : objects.hasRing() ? nodes.running() : List.<SimulatedNode>of()) {
             if (node.vhost().exchange(objects.distributor()) == null) {
                 violated("keys have moved", "the ring is gone");
             } else if (Rings.digest(ringOn(node).state()) != digest) {
