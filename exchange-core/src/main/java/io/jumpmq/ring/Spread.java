@@ -2,18 +2,21 @@ package io.jumpmq.ring;
 
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.IntSummaryStatistics;
 import java.util.PriorityQueue;
+import java.util.stream.IntStream;
 
 /**
  * Spreads a ring's queues over workers by weight. The result depends only on the queues and the workers, and not on their order
  * or on earlier results. So the leaders of all queues find the same result without asking each other.
  *
- * <p>A hash ranks all pairs of a queue and a worker. In that order, a worker takes a queue if it is still below the
- * <i>minimum share</i>, or if enough weight remains for the others to reach it. A worker that joins or leaves changes no other
- * pair's rank, so most queues stay where they are. With unequal weights, the last queues may not fit exactly, and a few then move
- * from the largest share to the smallest.
+ * <p>A hash ranks all pairs of a queue and a worker. In that order, a worker takes a queue if it still lacks the
+ * <i>minimum count</i> of queues, or if enough queues remain for the others to reach that count. A worker that joins or leaves
+ * changes no other pair's rank, so most queues stay where they are.
  *
- * <p>Two workers' shares differ by at most the largest weight. The time grows with the number of pairs.
+ * <p>The weights matter only afterwards, so a small change of a weight usually moves no queue. Queues move from the largest
+ * share to the smallest until these differ by less than the largest and the smallest weight together. The time grows with the
+ * number of pairs.
  */
 public final class Spread {
     private record Pair(long rank, int queue, int worker) {}
@@ -22,25 +25,22 @@ public final class Spread {
     private final int[] weights;
     private final long[] workers;
     private final int[] owners;
+    private final int[] counts;
     private final long[] shares;
-    private final int largestWeight;
-    private final long minimumShare;
+    private final int minimumCount;
 
-    /** The weight of the unassigned queues, less what the workers lack of the minimum share. */
-    private long spareWeight;
+    /** How many workers may still take one queue more than the minimum count. */
+    private int spareCount;
 
     private Spread(long[] queues, int[] weights, long[] workers) {
         this.queues = queues;
         this.weights = weights;
         this.workers = workers;
         this.owners = new int[queues.length];
+        this.counts = new int[workers.length];
         this.shares = new long[workers.length];
-        this.largestWeight = Arrays.stream(weights).max().orElse(1);
-        int smallestWeight = Arrays.stream(weights).min().orElse(1);
-        long total = Arrays.stream(weights).asLongStream().sum();
-        long belowMean = Math.max(0, total / workers.length - (largestWeight - smallestWeight) / 2);
-        this.minimumShare = belowMean - belowMean % smallestWeight;
-        this.spareWeight = total - minimumShare * workers.length;
+        this.minimumCount = queues.length / workers.length;
+        this.spareCount = queues.length % workers.length;
     }
 
     /**
@@ -91,9 +91,8 @@ public final class Spread {
         }
         while (!pairs.isEmpty()) {
             Pair pair = pairs.remove();
-            if (pair.worker < 0) {
-                give(pair.queue, smallestShare());
-            } else if (accepts(pair.worker, pair.queue)) {
+            if (accepts(pair.worker)) {
+                spareCount -= ++counts[pair.worker] > minimumCount ? 1 : 0;
                 give(pair.queue, pair.worker);
             } else {
                 pairs.add(bestPair(pair.queue));
@@ -101,13 +100,12 @@ public final class Spread {
         }
     }
 
-    /** If no worker accepts the queue, the pair has the worker -1, and ranks after all others. */
     private Pair bestPair(int queue) {
         int best = -1;
-        long bestRank = queues[queue] >>> 1;
+        long bestRank = Long.MAX_VALUE;
         for (int worker = 0; worker < workers.length; worker++) {
             long rank = rank(queues[queue], workers[worker]);
-            if (rank < bestRank && accepts(worker, queue)) {
+            if (rank < bestRank && accepts(worker)) {
                 best = worker;
                 bestRank = rank;
             }
@@ -115,20 +113,20 @@ public final class Spread {
         return new Pair(bestRank, queue, best);
     }
 
-    private boolean accepts(int worker, int queue) {
-        return shares[worker] < minimumShare
-                || (weights[queue] <= spareWeight && shares[worker] + weights[queue] <= minimumShare + largestWeight);
+    private boolean accepts(int worker) {
+        return counts[worker] < minimumCount + Math.min(1, spareCount);
     }
 
     private void give(int queue, int worker) {
-        spareWeight -= Math.max(0, weights[queue] - Math.max(0, minimumShare - shares[worker]));
         shares[worker] += weights[queue];
         owners[queue] = worker;
     }
 
-    /** A worker that gains a queue here never loses one, so each queue moves at most once. */
+    /** The moving queue weighs less than the gap between the two shares, so each move brings them closer. */
     private void level() {
-        while (shares[largestShare()] - shares[smallestShare()] > largestWeight) {
+        IntSummaryStatistics all = Arrays.stream(weights).summaryStatistics();
+        long unevenGap = (long) all.getMax() + all.getMin();
+        while (queues.length > 0 && shares[largestShare()] - shares[smallestShare()] >= unevenGap) {
             int from = largestShare();
             int to = smallestShare();
             int moving = bestQueue(from, to);
@@ -137,16 +135,14 @@ public final class Spread {
         }
     }
 
-    /** The queue of one worker that ranks first for another. */
+    /** The heaviest queue of one worker. Among equal ones, it is the one that ranks first for another worker. */
     private int bestQueue(int from, int to) {
-        int best = -1;
-        for (int queue = 0; queue < queues.length; queue++) {
-            if (owners[queue] == from
-                    && (best < 0 || rank(queues[queue], workers[to]) < rank(queues[best], workers[to]))) {
-                best = queue;
-            }
-        }
-        return best;
+        return IntStream.range(0, queues.length)
+                .filter(queue -> owners[queue] == from)
+                .boxed()
+                .min(Comparator.comparingInt((Integer queue) -> -weights[queue])
+                        .thenComparingLong(queue -> rank(queues[queue], workers[to])))
+                .orElseThrow();
     }
 
     private int smallestShare() {
