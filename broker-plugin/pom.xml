@@ -940,7 +940,8 @@
                   <targetClasses>
                     <param>~io.jumpmq.broker.queue.delivery.(Consumers|Deliveries|DeliveryControl|HeadFeed|Relays|RoundRobinDispatcher)\b.*</param>
                     <param>~io.jumpmq.broker.queue.delivery.SingleActiveDispatcher\b.*</param>
-                    <param>~io.jumpmq.broker.queue.elastic.(DeliveryRule|ElasticFeed|members.(DeliveryWindow|ElasticMembers|Roster))\b.*</param>
+                    <param>~io.jumpmq.broker.queue.elastic.(DeliveryRule|ElasticFeed|members.(ElasticMembers|Roster))\b.*</param>
+                    <param>io.jumpmq.broker.queue.window.DeliveryWindow</param>
                     <param>io.jumpmq.broker.queue.elastic.turns.*</param>
                   </targetClasses>
                   <targetTests>
@@ -952,6 +953,7 @@
                     <param>~io.jumpmq.broker.queue.(ConsumerCapacity|InheritedBacklog|Obstacles|RestoredSlices)Test</param>
                     <param>io.jumpmq.broker.queue.delivery.*Test</param>
                     <param>io.jumpmq.broker.queue.elastic.*Test</param>
+                    <param>io.jumpmq.broker.queue.window.*Test</param>
                   </targetTests>
                 </configuration>
               </execution>

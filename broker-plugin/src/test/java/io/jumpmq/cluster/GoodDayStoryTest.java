@@ -50,7 +50,12 @@ class GoodDayStoryTest {
                         "cut links",
                         "applications that spread their consumers",
                         SpreadInvariants.HAND_OVERS,
-                        SpreadInvariants.EVEN));
+                        SpreadInvariants.EVEN,
+                        SpreadInvariants.RECYCLED,
+                        SpreadInvariants.BACKLOGS,
+                        SpreadInvariants.THREADS,
+                        SpreadInvariants.HUNG,
+                        SpreadInvariants.NAMES));
         List<String> missing = Stream.of(rows, choices, steps, spread)
                 .flatMap(events -> events)
                 .filter(event -> counts.of(event) == 0)

@@ -184,7 +184,7 @@ class KeyedWorkStoryTest {
                             SpreadInvariants.EVEN,
                             SpreadInvariants.PRIORITIES,
                             SpreadInvariants.STABLE,
-                            SpreadInvariants.CRASH_LOOPS,
+                            SpreadInvariants.RECYCLED,
                             SpreadInvariants.ABANDONED))
             .toList();
 

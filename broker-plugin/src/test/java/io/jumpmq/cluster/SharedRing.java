@@ -40,7 +40,7 @@ final class SharedRing {
     static final String NAME = "shared";
     static final String KEY = "spread-consumers";
 
-    /** No worker needs longer for the jobs that it has from one queue. */
+    /** No worker with a channel for each queue needs longer for the jobs that it has from one of them. */
     static final long PREFETCHED_MILLIS = 2_200;
 
     /** The publisher sends two jobs to one queue, and to the next queue after this time. */
@@ -93,6 +93,9 @@ final class SharedRing {
     private long stepMillis;
     private int rounds;
     private boolean isPublishing = true;
+
+    /** How many more jobs the publisher sends as fast as it can. */
+    private int burst;
 
     SharedRing(
             SharedRingHost host,
@@ -172,6 +175,14 @@ final class SharedRing {
     void kill(Profile profile) {
         wanted.remove(profile);
         workers.stream().filter(worker -> worker.profile.equals(profile)).forEach(SharedRingClient::hangUp);
+    }
+
+    void setHanging(Profile profile, boolean on) {
+        workers.stream().filter(worker -> worker.profile.equals(profile)).forEach(worker -> worker.hangs = on);
+    }
+
+    void publishBurst(int jobs) {
+        burst = jobs;
     }
 
     /** Ends the connections to a node that is about to stop. */
@@ -337,7 +348,14 @@ final class SharedRing {
         if (!hasPublisher() && !accepting.isEmpty()) {
             publisher = new SharedRingPublisher(host, dice.pick(accepting), ledger);
         }
-        if (hasPublisher() && host.nowMillis() >= publishMillis && knowsQueues(publisher.node.vhost())) {
+        if (!hasPublisher() || !knowsQueues(publisher.node.vhost())) {
+            return;
+        }
+        for (; burst > 0 && publisher.hasRoom(); burst--) {
+            String queue = List.copyOf(keys.keySet()).get(burst % keys.size());
+            publisher.publish(keys.get(queue), queue);
+        }
+        if (host.nowMillis() >= publishMillis) {
             publishMillis = host.nowMillis() + PUBLISH_MILLIS;
             String queue = List.copyOf(keys.keySet()).get(rounds++ % keys.size());
             if (ledger.waitingIn(queue) < MAX_WAITING) {

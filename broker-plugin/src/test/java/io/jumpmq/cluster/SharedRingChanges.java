@@ -25,7 +25,11 @@ final class SharedRingChanges {
     enum Kind {
         JOIN_OR_LEAVE,
         ROLLING_DEPLOYMENT,
-        WORKER_IN_A_CRASH_LOOP,
+        RECYCLED_WORKER,
+        DEEP_PREFETCH_ON_A_BACKLOG,
+        WORKER_WITH_THREADS,
+        HANGING_WORKER,
+        RESTARTS_UNDER_THE_SAME_NAMES,
         BATCH_WORKER,
         PREFERRED_WORKERS,
         PARTIAL_WORKER,
@@ -36,7 +40,8 @@ final class SharedRingChanges {
     }
 
     private static final int BATCH_SIZE = 50;
-    private static final int CRASHES = 8;
+    private static final int LIVES = 5;
+    private static final int BACKLOG = 300;
 
     /** For how much longer than on a calm ring a change waits for the ring to settle. */
     private static final long MAX_DELAY_MILLIS = 20_000;
@@ -63,6 +68,7 @@ final class SharedRingChanges {
     private int profiles;
     private boolean hasPolicy;
     private boolean isSuspended;
+    private boolean isWorkerHanging;
 
     SharedRingChanges(
             SharedRing ring, SharedRingHost host, Dice dice, EventCounts counts, Setting setting, SpreadLimits limits) {
@@ -101,7 +107,7 @@ final class SharedRingChanges {
     }
 
     void step() {
-        if (ring.profiles().stream().anyMatch(profile -> profile.batchSize() > 1)) {
+        if (isWorkerHanging || ring.profiles().stream().anyMatch(profile -> profile.batchSize() > 1)) {
             ring.invariants.changing(); // Balance is optional while a worker does not settle in time.
         }
         Step next = steps.peek();
@@ -132,7 +138,11 @@ final class SharedRingChanges {
         switch (kind) {
             case JOIN_OR_LEAVE -> joinOrLeave();
             case ROLLING_DEPLOYMENT -> deploy();
-            case WORKER_IN_A_CRASH_LOOP -> crashInALoop();
+            case RECYCLED_WORKER -> recycle();
+            case DEEP_PREFETCH_ON_A_BACKLOG -> startOnABacklog();
+            case WORKER_WITH_THREADS -> visit(List.of(withThreads(dice.between(2, 3), false)));
+            case HANGING_WORKER -> hangDuringADeployment();
+            case RESTARTS_UNDER_THE_SAME_NAMES -> restartUnderTheSameNames();
             case BATCH_WORKER -> addBatchWorker();
             case PREFERRED_WORKERS -> visit(dice.oneIn(2) ? List.of(profile(1)) : List.of(profile(1), profile(1)));
             case PARTIAL_WORKER ->
@@ -159,7 +169,15 @@ final class SharedRingChanges {
                 batchSize > 1 ? 2 * batchSize : dice.between(1, 4),
                 dice.pick(List.of(0, 100, 400, 700)),
                 dice.pick(List.of(0, 20, 60)),
-                batchSize);
+                batchSize,
+                0,
+                dice.oneIn(3));
+    }
+
+    /** A worker with its client's default prefetch limit, each of whose threads subscribes to all queues. */
+    private Profile withThreads(int threads, boolean isNamed) {
+        return new Profile(
+                "worker " + ++profiles, ring.queues, 0, dice.pick(List.of(0, 250)), 40, 0, 1, threads, isNamed);
     }
 
     private void joinOrLeave() {
@@ -184,18 +202,64 @@ final class SharedRingChanges {
         then(SETTLED, () -> visitors.forEach(ring::kill));
     }
 
-    /** The worker may live long enough to be given queues. Its first two crashes show that it is in a loop. */
-    private void crashInALoop() {
-        Profile crashing = profile(0);
-        long lifeMillis = dice.oneIn(4) ? limits.steadyMillis() / 2 : 5 * limits.steadyMillis();
-        for (int crash = 0; crash < CRASHES; crash++) {
-            then(dice.below(300), () -> ring.start(crashing));
-            then(lifeMillis, () -> ring.kill(crashing));
-            if (crash == 1) {
-                then(0, () -> ring.invariants.watchCrashLoop(crashing));
+    /** The worker exits after some seconds, and starts again. Its last lives must not count for less than its first. */
+    private void recycle() {
+        Profile recycled = profile(0);
+        long lifeMillis = 4 * limits.steadyMillis() + 2 * SharedRing.PREFETCHED_MILLIS;
+        for (int life = 0; life < LIVES; life++) {
+            then(dice.below(300), () -> ring.start(recycled));
+            then(lifeMillis, () -> ring.kill(recycled));
+            if (life == 1) {
+                then(0, () -> ring.invariants.watchRecycled(recycled));
             }
         }
-        then(0, ring.invariants::checkCrashLoop);
+        then(0, () -> ring.invariants.checkRecycled(ring.weights().size()));
+    }
+
+    /** The first worker starts a second before the others. */
+    private void startOnABacklog() {
+        Profile first = withThreads(1, false);
+        ring.profiles().forEach(ring::kill);
+        then(1_000, () -> ring.publishBurst(BACKLOG));
+        then(6_000, () -> ring.start(first));
+        then(1_000, () -> {
+            ring.invariants.checkBacklogIsLeft(first, BACKLOG);
+            for (int others = dice.between(1, 3); others > 0; others--) {
+                ring.start(withThreads(1, false));
+            }
+        });
+    }
+
+    private void hangDuringADeployment() {
+        List<Profile> others = ring.profiles();
+        Profile hanging = withThreads(1, false);
+        ring.start(hanging);
+        then(SETTLED, () -> setHanging(hanging, true));
+        then(SpreadInvariants.HUNG_MILLIS + 5_000, () -> {});
+        for (Profile old : others) {
+            then(dice.below(2_000), () -> ring.start(profile(0)));
+            then(2_000 + dice.below(2_000), () -> ring.kill(old));
+        }
+        then(5_000, () -> setHanging(hanging, false));
+    }
+
+    private void setHanging(Profile profile, boolean on) {
+        isWorkerHanging = on;
+        ring.setHanging(profile, on);
+    }
+
+    private void restartUnderTheSameNames() {
+        List<Profile> others = ring.profiles();
+        List<Profile> named = List.of(withThreads(1, true), withThreads(1, true), withThreads(2, true));
+        named.forEach(ring::start);
+        then(2_000, () -> others.forEach(ring::kill));
+        then(1_000, () -> {});
+        then(SETTLED, () -> {});
+        for (Profile profile : named) {
+            then(dice.below(2_000), () -> ring.kill(profile));
+            then(1 + dice.below(4_000), () -> ring.start(profile));
+        }
+        then(1_000, () -> {});
     }
 
     /** The batch worker gets all queues, because the others end. It does not settle when their successors want a share. */

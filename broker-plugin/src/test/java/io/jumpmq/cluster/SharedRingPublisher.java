@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Publishes the jobs of a {@link SharedRing} with confirms. It resends nothing, so every repeat is the broker's. */
 final class SharedRingPublisher extends SharedRingClient {
     private static final int CHANNEL = 1;
-    private static final int MAX_UNANSWERED = 8;
+    private static final int MAX_UNANSWERED = 64;
 
     private final NavigableMap<Long, Job> unanswered = new TreeMap<>();
     private final SharedRingLedger ledger;
@@ -26,11 +26,15 @@ final class SharedRingPublisher extends SharedRingClient {
 
     /** @param queue the queue to which the ring sends the key now */
     void publish(String key, String queue) {
-        if (unanswered.size() < MAX_UNANSWERED) {
+        if (hasRoom()) {
             Job job = ledger.publishing(id, key, queue);
             unanswered.put(++published, job);
             peer.publish(CHANNEL, job.exchange, key, SimulatedClient.PERSISTENT, job.name);
         }
+    }
+
+    boolean hasRoom() {
+        return unanswered.size() < MAX_UNANSWERED;
     }
 
     boolean isAnswered() {

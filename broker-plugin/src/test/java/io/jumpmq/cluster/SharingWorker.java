@@ -7,14 +7,16 @@ import io.jumpmq.value.FieldTable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of a worker that subscribes to the queues of a {@link SharedRing}, with a channel and a handler for each. If the
- * broker cancels a subscription or closes its channel, the worker subscribes again.
+ * One connection of a worker that subscribes to the queues of a {@link SharedRing}. Each channel has one handler, which works through
+ * the channel's deliveries in one line. If the broker cancels a subscription or closes its channel, the worker subscribes again.
  */
 final class SharingWorker extends SharedRingClient {
     private static final long RETRY_MILLIS = 1_000;
@@ -24,6 +26,8 @@ final class SharingWorker extends SharedRingClient {
      *
      * @param subscribeMillis the time between its subscriptions
      * @param batchSize it acknowledges its finished jobs once they are this many
+     * @param threads how many channels subscribe to all its queues; 0 if each queue has a channel of its own
+     * @param isNamed whether its name is its {@code x-member-id}
      */
     record Profile(
             String name,
@@ -32,11 +36,14 @@ final class SharingWorker extends SharedRingClient {
             int prefetch,
             int jobMillis,
             int subscribeMillis,
-            int batchSize) {}
+            int batchSize,
+            int threads,
+            boolean isNamed) {}
 
     /** @param isLeaderReplaced whether a replaced leader may have sent it */
     record Delivery(
             SharingWorker worker,
+            int channel,
             String queue,
             long tag,
             Job job,
@@ -44,29 +51,39 @@ final class SharingWorker extends SharedRingClient {
             long millis,
             boolean isLeaderReplaced) {}
 
-    private static final class Subscription {
-        final String queue;
+    private static final class Channel {
+        final int number;
+        final List<String> queues;
         final Deque<Delivery> buffer = new ArrayDeque<>();
         final List<Delivery> finished = new ArrayList<>();
-        boolean hasChannel;
-        boolean isConfirmed;
+
+        /** The queues that have confirmed its subscription. */
+        final Set<String> confirmed = new HashSet<>();
+
+        boolean isOpen;
         long openMillis;
 
         /** When the job at the head of the buffer ends. */
         long endMillis;
 
-        Subscription(String queue, long openMillis) {
-            this.queue = queue;
+        Channel(int number, List<String> queues, long openMillis) {
+            this.number = number;
+            this.queues = queues;
             this.openMillis = openMillis;
+        }
+
+        Stream<Delivery> held() {
+            return Stream.concat(finished.stream(), buffer.stream());
         }
     }
 
     final Profile profile;
 
-    private final SharedRingLedger ledger;
+    /** Whether its handlers finish no job. */
+    boolean hangs;
 
-    /** By channel, from 1. */
-    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final SharedRingLedger ledger;
+    private final List<Channel> channels = new ArrayList<>();
 
     /** The deliveries that have arrived since the last call of {@link #takeArrivals}. */
     private final List<Delivery> arrivals = new ArrayList<>();
@@ -75,92 +92,99 @@ final class SharingWorker extends SharedRingClient {
         super(host, node, profile.name);
         this.profile = profile;
         this.ledger = ledger;
-        for (String queue : profile.queues) {
-            subscriptions.add(
-                    new Subscription(queue, host.nowMillis() + (long) subscriptions.size() * profile.subscribeMillis));
+        for (int i = 0; i < (profile.threads == 0 ? profile.queues.size() : profile.threads); i++) {
+            List<String> queues = profile.threads == 0 ? List.of(profile.queues.get(i)) : profile.queues;
+            channels.add(new Channel(i + 1, queues, host.nowMillis() + (long) i * profile.subscribeMillis));
         }
     }
 
     void work() {
         long nowMillis = host.nowMillis();
         int finished = 0;
-        for (Subscription subscription : subscriptions) {
-            if (!subscription.hasChannel && nowMillis >= subscription.openMillis) {
-                subscribe(subscription);
+        for (Channel channel : channels) {
+            if (!channel.isOpen && nowMillis >= channel.openMillis) {
+                subscribe(channel);
             }
-            while (!subscription.buffer.isEmpty() && subscription.endMillis <= nowMillis) {
-                ledger.processed(subscription.buffer.element().job);
-                subscription.finished.add(subscription.buffer.remove());
-                subscription.endMillis += profile.jobMillis;
+            channel.endMillis = hangs ? nowMillis + 1 : channel.endMillis;
+            while (!channel.buffer.isEmpty() && channel.endMillis <= nowMillis) {
+                ledger.processed(channel.buffer.element().job);
+                channel.finished.add(channel.buffer.remove());
+                channel.endMillis += profile.jobMillis;
             }
-            finished += subscription.finished.size();
+            finished += channel.finished.size();
         }
         if (finished >= profile.batchSize) {
-            subscriptions.forEach(this::acknowledge);
+            channels.forEach(this::acknowledge);
         }
     }
 
-    private void subscribe(Subscription subscription) {
-        subscription.hasChannel = true;
-        FieldTable arguments = FieldTable.of(Map.of("x-priority", profile.priority));
-        send(subscription, new Method.ChannelOpen());
-        send(subscription, new Method.BasicQos(0, profile.prefetch, false));
-        send(subscription, new Method.BasicConsume(subscription.queue, "c", false, false, false, false, arguments));
+    private void subscribe(Channel channel) {
+        channel.isOpen = true;
+        FieldTable arguments = FieldTable.of(
+                profile.isNamed
+                        ? Map.of("x-priority", profile.priority, "x-member-id", profile.name)
+                        : Map.of("x-priority", profile.priority));
+        peer.send(channel.number, new Method.ChannelOpen());
+        peer.send(channel.number, new Method.BasicQos(0, profile.prefetch, false));
+        for (String queue : channel.queues) {
+            peer.send(channel.number, new Method.BasicConsume(queue, queue, false, false, false, false, arguments));
+        }
     }
 
-    private void acknowledge(Subscription subscription) {
-        subscription.finished.forEach(delivery -> send(subscription, new Method.BasicAck(delivery.tag, false)));
-        subscription.finished.clear();
-    }
-
-    private void send(Subscription subscription, Method method) {
-        peer.send(subscriptions.indexOf(subscription) + 1, method);
+    private void acknowledge(Channel channel) {
+        channel.finished.forEach(delivery -> peer.send(channel.number, new Method.BasicAck(delivery.tag, false)));
+        channel.finished.clear();
     }
 
     @Override
-    void received(int channel, Method method, SimulatedClient.@Nullable Content content) {
-        if (channel == 0) {
+    void received(int number, Method method, SimulatedClient.@Nullable Content content) {
+        if (number == 0) {
             return;
         }
-        Subscription subscription = subscriptions.get(channel - 1);
-        if (method instanceof Method.BasicConsumeOk) {
-            subscription.isConfirmed = true;
+        Channel channel = channels.get(number - 1);
+        if (method instanceof Method.BasicConsumeOk ok) {
+            channel.confirmed.add(ok.consumerTag());
         } else if (method instanceof Method.BasicDeliver delivery) {
-            buffer(subscription, delivery, ledger.job(content.body()));
+            buffer(channel, delivery, ledger.job(content.body()));
+        } else if (profile.threads > 0
+                && (method instanceof Method.BasicCancel || method instanceof Method.ChannelClose)) {
+            hangUp();
         } else if (method instanceof Method.BasicCancel) {
-            end(subscription);
-            send(subscription, new Method.ChannelClose(200, "", 0, 0));
+            end(channel);
+            peer.send(number, new Method.ChannelClose(200, "", 0, 0));
         } else if (method instanceof Method.ChannelClose || method instanceof Method.ChannelCloseOk) {
             if (method instanceof Method.ChannelClose) {
-                send(subscription, new Method.ChannelCloseOk());
+                peer.send(number, new Method.ChannelCloseOk());
             }
-            end(subscription);
-            subscription.hasChannel = false;
-            subscription.openMillis = host.nowMillis() + RETRY_MILLIS;
+            end(channel);
+            channel.isOpen = false;
+            channel.openMillis = host.nowMillis() + RETRY_MILLIS;
         }
     }
 
-    private void buffer(Subscription subscription, Method.BasicDeliver method, Job job) {
+    private void buffer(Channel channel, Method.BasicDeliver method, Job job) {
+        String queue = method.consumerTag();
         Delivery delivery = new Delivery(
                 this,
-                subscription.queue,
+                channel.number,
+                queue,
                 method.deliveryTag(),
                 job,
                 method.redelivered(),
                 host.nowMillis(),
-                host.isFromReplacedLeader(node, subscription.queue));
-        if (subscription.buffer.isEmpty()) {
-            subscription.endMillis = host.nowMillis() + profile.jobMillis;
+                host.isFromReplacedLeader(node, queue));
+        if (channel.buffer.isEmpty()) {
+            channel.endMillis = host.nowMillis() + profile.jobMillis;
         }
-        subscription.buffer.add(delivery);
+        channel.buffer.add(delivery);
         arrivals.add(delivery);
     }
 
-    private void end(Subscription subscription) {
-        host.trace(this + " loses its subscription to " + subscription.queue);
-        subscription.isConfirmed = false;
-        subscription.buffer.clear();
-        subscription.finished.clear();
+    private void end(Channel channel) {
+        host.trace(this + " loses its subscription to " + channel.queues);
+        channel.confirmed.clear();
+        channel.buffer.clear();
+        channel.finished.clear();
     }
 
     List<Delivery> takeArrivals() {
@@ -170,8 +194,8 @@ final class SharingWorker extends SharedRingClient {
     }
 
     boolean hasAllSubscriptions() {
-        for (Subscription subscription : subscriptions) {
-            if (!subscription.isConfirmed) {
+        for (Channel channel : channels) {
+            if (channel.confirmed.size() < channel.queues.size()) {
                 return false;
             }
         }
@@ -179,17 +203,22 @@ final class SharingWorker extends SharedRingClient {
     }
 
     boolean isSubscribedTo(String queue) {
-        int index = profile.queues.indexOf(queue);
-        return isOpen() && index >= 0 && subscriptions.get(index).isConfirmed;
+        for (Channel channel : channels) {
+            if (channel.confirmed.contains(queue)) {
+                return isOpen();
+            }
+        }
+        return false;
+    }
+
+    /** Its unsettled deliveries. */
+    Stream<Delivery> held() {
+        return isOpen() ? channels.stream().flatMap(Channel::held) : Stream.empty();
     }
 
     /** Its unsettled deliveries from a queue. */
     Stream<Delivery> held(String queue) {
-        if (!isSubscribedTo(queue)) {
-            return Stream.empty();
-        }
-        Subscription subscription = subscriptions.get(profile.queues.indexOf(queue));
-        return Stream.concat(subscription.finished.stream(), subscription.buffer.stream());
+        return isSubscribedTo(queue) ? held().filter(delivery -> delivery.queue.equals(queue)) : Stream.empty();
     }
 
     @Override

@@ -6,10 +6,12 @@ import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.cluster.SharingWorker.Delivery;
 import io.jumpmq.cluster.SharingWorker.Profile;
 import io.jumpmq.simulation.EventCounts;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -19,16 +21,19 @@ import org.jspecify.annotations.Nullable;
  * <i>settled</i> once the workers and the ring have been the same for long enough, without a fault.
  *
  * <ul>
- * <li><b>In order:</b> a queue never has deliveries at two workers, unless the first one's node is lost, or one has them
+ * <li><b>In order:</b> a queue never has deliveries at two workers or threads, unless the first one's node is lost, or one has them
  *     from a replaced leader. A fault may also cancel the consumer of a classic queue before its worker learns of that.
  * <li><b>Nothing is redelivered,</b> unless the worker that had the job has left, or a fault or a retirement explains it.
- * <li><b>Even:</b> on a settled ring, the shares of the workers differ by at most one queue's weight, unless
- *     the ring has more pairs of a queue and a worker than {@link SpreadLimits#pairs}.
+ * <li><b>Even:</b> on a settled ring, the shares of the workers differ by less than the largest and the smallest weight
+ *     together, and so do those of one worker's threads. That needs at most {@link SpreadLimits#pairs} pairs of a queue and a worker.
+ * <li><b>Every worker works:</b> the first worker leaves most of a backlog to the others, and one that keeps restarting gets jobs.
+ * <li><b>A worker that hangs</b> gets no further queue while another can take it.
+ * <li><b>Names:</b> a ring that settles with the same weights and the same names gives each queue the same worker.
  * <li><b>The user's choice wins:</b> on a settled ring, only workers with the highest priority are active. No queue ever
  *     moves to a lower priority while its worker stays.
  * <li><b>Stable:</b> no queue of a settled ring moves until the workers or the ring change, even during faults.
  * <li><b>Quiet:</b> between two settled states, no queue leaves a running worker more often than the workers and the ring
- *     have changed. A worker in a crash loop gets at most a tenth of the deliveries.
+ *     have changed.
  * <li><b>Progress:</b> a queue with a waiting job delivers at once if no worker has a delivery of it. Otherwise it delivers
  *     when a hand-over's time is up.
  * </ul>
@@ -39,19 +44,25 @@ final class SpreadInvariants {
     static final String EVEN = "checks of even shares";
     static final String PRIORITIES = "checks beside a worker with a lower priority";
     static final String STABLE = "deliveries of a settled ring after a new leader";
-    static final String CRASH_LOOPS = "checks of a crash loop";
+    static final String RECYCLED = "checks of a worker that keeps restarting";
+    static final String BACKLOGS = "checks of the first worker on a backlog";
+    static final String THREADS = "checks of even shares among threads";
+    static final String HUNG = "queues that move beside a worker that hangs";
+    static final String NAMES = "checks of workers with the same names";
     static final String ABANDONED = "hand-overs that a queue gave up";
 
     private static final long NEVER = Long.MIN_VALUE / 2;
 
-    /** A worker in a crash loop, with the numbers of its deliveries and of all since some time. */
-    private static final class CrashLoop {
+    /** All queues know within this time that a worker hangs. */
+    static final long HUNG_MILLIS = 20_000;
+
+    /** A worker that keeps restarting, with the number of its deliveries since some time. */
+    private static final class Recycled {
         final Profile worker;
         final long sinceMillis;
-        int own;
-        int all;
+        int deliveries;
 
-        CrashLoop(Profile worker, long sinceMillis) {
+        Recycled(Profile worker, long sinceMillis) {
             this.worker = worker;
             this.sinceMillis = sinceMillis;
         }
@@ -63,6 +74,7 @@ final class SpreadInvariants {
 
         @Nullable SharingWorker active;
 
+        int channel;
         long deliveredMillis;
 
         /** How often it has left a running worker since the ring last settled. */
@@ -77,7 +89,7 @@ final class SpreadInvariants {
         }
     }
 
-    /** The time within which the queues follow a change, even if they suspect a crash loop. */
+    /** The time within which the queues follow a change, even after a pause that has stalled. */
     final long settleMillis;
 
     private final SharedRingHost host;
@@ -101,7 +113,10 @@ final class SpreadInvariants {
     /** The number of changes since then. */
     private int changes;
 
-    private @Nullable CrashLoop crashLoop;
+    private @Nullable Recycled recycled;
+
+    /** For each ring and set of named workers that has settled, the workers of the queues. */
+    private final Map<String, List<String>> namedOwners = new HashMap<>();
 
     /** @param workers the open connections */
     SpreadInvariants(
@@ -115,10 +130,7 @@ final class SpreadInvariants {
         this.ledger = ledger;
         this.workers = workers;
         this.limits = limits;
-        this.settleMillis = limits.shortStayMillis()
-                + 3 * limits.steadyMillis()
-                + SharedRing.PREFETCHED_MILLIS
-                + 3 * host.reactionMillis();
+        this.settleMillis = 13 * limits.steadyMillis() + SharedRing.PREFETCHED_MILLIS + 3 * host.reactionMillis();
     }
 
     void declared(String queue, boolean isQuorum) {
@@ -186,12 +198,12 @@ final class SpreadInvariants {
                 && delivery.worker().profile.batchSize() > 1) {
             counts.add(ABANDONED);
         }
-        if (crashLoop != null) {
-            crashLoop.all++;
-            crashLoop.own += delivery.worker().profile.equals(crashLoop.worker) ? 1 : 0;
+        if (recycled != null && delivery.worker().profile.equals(recycled.worker)) {
+            recycled.deliveries++;
         }
         counts.add(STABLE, isSettled() && newLeaderMillis > settledMillis ? 1 : 0);
         queue.active = delivery.worker();
+        queue.channel = delivery.channel();
         queue.deliveredMillis = delivery.millis();
         queue.pausedMillis = delivery.millis();
         queue.idleMillis = delivery.millis();
@@ -199,8 +211,8 @@ final class SpreadInvariants {
 
     private void checkOneWorker(Seen queue, Delivery delivery) {
         workers.stream()
-                .filter(worker -> worker != delivery.worker())
                 .flatMap(worker -> worker.held(delivery.queue()))
+                .filter(held -> held.worker() != delivery.worker() || held.channel() != delivery.channel())
                 .forEach(held -> assertThat(queue.isQuorum ? mayOverlap(held, delivery) : !wasCalmSince(held.millis()))
                         .as("a lost node explains %s beside %s", delivery, held)
                         .isTrue());
@@ -228,6 +240,7 @@ final class SpreadInvariants {
     }
 
     private void checkMove(Seen queue, SharingWorker from, Delivery delivery) {
+        checkNotHung(delivery);
         if (!from.isOpen()) {
             counts.add(TAKEOVERS);
             return;
@@ -253,19 +266,46 @@ final class SpreadInvariants {
         }
     }
 
-    void watchCrashLoop(Profile worker) {
-        // A new leader has not seen the first crashes.
-        crashLoop = wasCalmSince(settledMillis) ? new CrashLoop(worker, host.nowMillis()) : null;
+    private void checkNotHung(Delivery moved) {
+        long sinceMillis = moved.millis() - HUNG_MILLIS;
+        List<SharingWorker> hung = workers.stream()
+                .filter(worker -> worker.hangs && worker.held().anyMatch(held -> held.millis() < sinceMillis))
+                .toList();
+        if (!hung.isEmpty() && wasCalmSince(sinceMillis)) {
+            counts.add(HUNG);
+            assertThat(hung).as("the workers that hang, at %s", moved).doesNotContain(moved.worker());
+        }
     }
 
-    void checkCrashLoop() {
-        if (crashLoop != null && wasCalmSince(crashLoop.sinceMillis)) {
-            counts.add(CRASH_LOOPS);
-            assertThat(crashLoop.own)
-                    .as("the deliveries to a worker in a crash loop, of %d", crashLoop.all)
-                    .isLessThanOrEqualTo(crashLoop.all / 10);
+    void watchRecycled(Profile worker) {
+        recycled = new Recycled(worker, host.nowMillis());
+    }
+
+    /** Call it when that worker has left. With more workers than queues, or too many pairs, it may rightly have got no queue. */
+    void checkRecycled(int queueCount) {
+        int workerCount =
+                1 + (int) workers.stream().filter(SharingWorker::isOpen).count();
+        if (wasCalmSince(recycled.sinceMillis)
+                && workerCount <= queueCount
+                && workerCount * queueCount <= limits.pairs()) {
+            counts.add(RECYCLED);
+            assertThat(recycled.deliveries)
+                    .as("the deliveries to %s", recycled.worker)
+                    .isPositive();
         }
-        crashLoop = null;
+        recycled = null;
+    }
+
+    void checkBacklogIsLeft(Profile first, int backlog) {
+        if (wasCalmSince(host.nowMillis() - 10_000)) {
+            counts.add(BACKLOGS);
+            assertThat(workers.stream()
+                            .filter(worker -> worker.profile.equals(first))
+                            .flatMap(SharingWorker::held)
+                            .count())
+                    .as("the deliveries that %s holds", first)
+                    .isLessThan(backlog / 2);
+        }
     }
 
     // Time.
@@ -277,7 +317,8 @@ final class SpreadInvariants {
             if (!isDue
                     || !ledger.waitsIn(name, ringWaitMillis)
                     || workers.stream().noneMatch(worker -> worker.isSubscribedTo(name))
-                    || isStillSubscribing(queue.active)) {
+                    || isStillSubscribing(queue.active)
+                    || isInALine(name)) {
                 queue.pausedMillis = nowMillis;
                 queue.idleMillis = nowMillis;
             } else if (workers.stream()
@@ -292,6 +333,13 @@ final class SpreadInvariants {
                         name + " has waited for " + queue.active + " since " + queue.pausedMillis + " ms");
             }
         });
+    }
+
+    /** Whether one of a queue's deliveries waits behind those of other queues. */
+    private boolean isInALine(String queue) {
+        return workers.stream()
+                .anyMatch(worker -> worker.profile.threads() > 0
+                        && worker.held(queue).findAny().isPresent());
     }
 
     /** A connection's acknowledgements wait behind its subscriptions, each of which may need another node. */
@@ -339,13 +387,53 @@ final class SpreadInvariants {
             assertThat(shares).as("the workers that may have %s", name).containsKey(active);
             shares.merge(active, weight, Integer::sum);
         });
+        checkNames(weights, shares.keySet());
         if (weights.size() * shares.size() > limits.pairs()) {
             return;
         }
-        assertThat(Collections.max(shares.values()) - Collections.min(shares.values()))
-                .as("the largest difference in %s, with the weights %s", shares, weights)
-                .isLessThanOrEqualTo(Collections.max(weights.values()));
+        checkEven(shares.values(), weights);
         counts.add(EVEN, shares.size() > 1 ? 1 : 0);
+        shares.keySet().stream()
+                .filter(worker -> worker.profile.threads() > 1)
+                .forEach(worker -> checkThreads(worker, weights));
+    }
+
+    private void checkEven(Collection<Integer> shares, Map<String, Integer> weights) {
+        assertThat(Collections.max(shares) - Collections.min(shares))
+                .as("the largest difference in %s, with the weights %s", shares, weights)
+                .isLessThan(Collections.max(weights.values()) + Collections.min(weights.values()));
+    }
+
+    private void checkThreads(SharingWorker worker, Map<String, Integer> weights) {
+        List<Integer> shares = new ArrayList<>(Collections.nCopies(worker.profile.threads(), 0));
+        Map<String, Integer> own = new HashMap<>(weights);
+        own.keySet().removeIf(name -> queues.get(name).active != worker);
+        own.forEach((name, weight) -> {
+            int thread = queues.get(name).channel - 1;
+            shares.set(thread, shares.get(thread) + weight);
+        });
+        if (own.size() > 1) {
+            checkEven(shares, own);
+            counts.add(THREADS);
+        }
+    }
+
+    private void checkNames(Map<String, Integer> weights, Collection<SharingWorker> candidates) {
+        if (candidates.stream().allMatch(worker -> worker.profile.isNamed())) {
+            String setting = weights + " among "
+                    + candidates.stream()
+                            .map(worker -> worker.profile.name())
+                            .sorted()
+                            .toList();
+            List<String> owners = weights.keySet().stream()
+                    .map(name -> queues.get(name).active.profile.name())
+                    .toList();
+            List<String> before = namedOwners.put(setting, owners);
+            if (before != null) {
+                assertThat(owners).as("the workers of %s", setting).isEqualTo(before);
+                counts.add(NAMES);
+            }
+        }
     }
 
     @Override

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses the consumer arguments that only an elastic queue reads, such as the member id and the weight. */
 public final class ConsumerMember {
-    private static final String ID = "x-member-id";
+    static final String ID = "x-member-id";
     private static final String WEIGHT = "x-weight";
     private static final String HEADERS = "x-assignment-headers";
     private static final String CONCURRENCY = "x-concurrency";
@@ -67,7 +67,7 @@ public final class ConsumerMember {
         return number.intValue();
     }
 
-    private static String id(Object value, QueueRecord queue) {
+    static String id(Object value, QueueRecord queue) {
         if (!(value instanceof LongString string)) {
             throw invalid(ID, queue, "expected a string");
         }

@@ -128,7 +128,8 @@ public final class IgnoredSettings {
 
     public static List<IgnoredSetting> ofConsumer(QueueRecord queue, FieldTable arguments) {
         return ofArguments(arguments, name -> {
-            boolean isForMembers = ConsumerMember.NAMES.contains(name);
+            boolean namesWorker = name.equals(ConsumerMember.ID) && queue.hasSingleActiveConsumer();
+            boolean isForMembers = ConsumerMember.NAMES.contains(name) && !namesWorker;
             return isForMembers && !queue.isElastic() ? Fit.ELASTIC.reason() : unsupported(name, CONSUMER_ARGUMENTS);
         });
     }

@@ -12,6 +12,7 @@
  *   <li>{@code backlog} keeps the ready messages, in memory or paged out. {@link QueuePaging} passes the result of each
  *       load to the part that asked for it.
  *   <li>{@code delivery} chooses the next message and its consumer, and keeps the message until it is settled.
+ *   <li>{@code window} finds how many unsettled deliveries a client needs.
  *   <li>{@code retry} decides when a requeued message returns.
  *   <li>{@code forward} sends dead letters and due messages to other queues.
  *   <li>{@code dedup} discards repeated messages.

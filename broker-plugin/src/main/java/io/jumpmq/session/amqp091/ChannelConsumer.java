@@ -13,6 +13,8 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Subscriber;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.window.ChannelWindow;
+import io.jumpmq.broker.runtime.SpreadRings;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
@@ -22,7 +24,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer of a channel. It subscribes to its queue, and receives the deliveries on the connection's loop. */
-final class ChannelConsumer implements Subscriber, Unacked.Source {
+final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow.Member {
     /**
      * A queue limits how many bytes it has sent to a consumer without hearing that they reached the socket. The
      * consumer reports written bytes in batches of this size, not for each message.
@@ -47,7 +49,16 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     private final Receiver<ChannelConsumer> creditWanted;
     private final Receiver<Integer> returns;
 
+    private final SpreadRings spreadRings;
+    private final ChannelWindow.Share share;
+
+    /** The client's prefetch limit; 0 for none. */
     private int prefetch;
+
+    /** The limit that the queue was last given; 0 for none. */
+    private int queueLimit;
+
+    private boolean holdsRejects;
 
     /**
      * How many more deliveries the queue may make to this consumer under the channel's global prefetch limit; see
@@ -119,7 +130,10 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         this.cancellations = channel.guarded(why -> consuming.onCancelled(this, why));
         this.creditWanted = channel.guarded(consuming::onCreditWanted);
         this.returns = channel.guarded(count -> consuming.onCreditReturned(this, count));
-        this.number = queue.subscribe(loop, terms, this);
+        this.spreadRings = consuming.spreadRings();
+        this.share = new ChannelWindow.Share(this);
+        this.queueLimit = wantedLimit();
+        this.number = queue.subscribe(loop, terms.withPrefetch(queueLimit), this);
     }
 
     @Override
@@ -209,8 +223,9 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
     void holdRejects() {
         ElasticSettings elastic = queueRecord.settings().elastic();
         isPaused = elastic == null ? !queueRecord.settings().retry().delays(true) : !elastic.hasOneDeliveryPerKey();
-        if (isPaused || prefetch == 1) {
-            queue.setPrefetch(loop, number, isPaused ? 1 : 2);
+        holdsRejects = true;
+        if (isPaused || queueLimit == 1) {
+            tellLimit(isPaused ? 1 : 2);
         }
     }
 
@@ -219,11 +234,39 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
         if (isPaused) {
             apply.run();
         }
-        if (isPaused || prefetch == 1) {
-            queue.setPrefetch(loop, number, prefetch);
-        }
+        holdsRejects = false;
+        tellLimit(wantedLimit());
         if (!isPaused) {
             apply.run();
+        }
+    }
+
+    ChannelWindow.Share share() {
+        return share;
+    }
+
+    @Override
+    public boolean isSpread() {
+        return !noAck() && spreadRings.placeOf(queueRecord) != null;
+    }
+
+    @Override
+    public void limitChanged() {
+        if (!holdsRejects) {
+            tellLimit(wantedLimit());
+        }
+    }
+
+    /** The lower of the client's prefetch limit and the consumer's share of the channel's window; 0 for none. */
+    private int wantedLimit() {
+        int window = share.limit();
+        return window == ChannelWindow.NO_LIMIT || (prefetch != 0 && prefetch < window) ? prefetch : window;
+    }
+
+    private void tellLimit(int limit) {
+        if (limit != queueLimit) {
+            queueLimit = limit;
+            queue.setPrefetch(loop, number, limit);
         }
     }
 
@@ -233,7 +276,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
 
     void setPrefetch(int newPrefetch) {
         prefetch = newPrefetch;
-        queue.setPrefetch(loop, number, prefetch);
+        tellLimit(wantedLimit());
     }
 
     /**
@@ -267,6 +310,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source {
                 queueRecord,
                 terms.tag(),
                 queue.memberOf(number),
+                terms.worker(),
                 terms.noAck(),
                 terms.exclusive(),
                 prefetch,

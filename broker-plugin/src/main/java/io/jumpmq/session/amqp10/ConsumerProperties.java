@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.jumpmq.broker.catalog.ConsumerMember;
 import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.ConsumerTimeout;
+import io.jumpmq.broker.catalog.ConsumerWorker;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.settings.MemberOptions;
 import io.jumpmq.value.LongString;
@@ -34,6 +35,11 @@ final class ConsumerProperties {
     /** See {@link ConsumerMember#of}. */
     static MemberOptions member(Sender link, QueueRecord queue) {
         return ConsumerMember.of(name -> get(link, name), queue);
+    }
+
+    /** See {@link ConsumerWorker#of}. */
+    static long worker(Sender link, SessionMachine session, QueueRecord queue) {
+        return ConsumerWorker.of(session.connection().context().id(), session.number(), name -> get(link, name), queue);
     }
 
     static ConsumerReceipts receipts(Sender link, QueueRecord queue) {

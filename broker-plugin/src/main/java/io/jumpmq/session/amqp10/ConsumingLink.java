@@ -2,7 +2,6 @@ package io.jumpmq.session.amqp10;
 
 import io.jumpmq.broker.Authorization;
 import io.jumpmq.broker.catalog.ConsumerReceipts;
-import io.jumpmq.broker.catalog.ConsumerWorker;
 import io.jumpmq.broker.catalog.DestinationKind;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
@@ -173,7 +172,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
                 true,
                 ConsumerProperties.priority(link),
                 ConsumerProperties.member(link, record),
-                ConsumerWorker.of(session.connection().context().id(), record));
+                ConsumerProperties.worker(link, session, record));
         this.ownTimeoutMillis = ConsumerProperties.timeoutMillis(link, record);
         this.handlers = new Handlers(Math.max(1, terms.member().concurrency()));
         // A link reviews its deliveries at every tick, so it ignores the times that the timeouts propose.
@@ -620,6 +619,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
                 record,
                 terms.tag(),
                 queue.memberOf(number),
+                terms.worker(),
                 presettled,
                 terms.exclusive(),
                 terms.prefetch(),

@@ -465,7 +465,7 @@ class WatchdogTest {
 
     private static ChannelInfo channel(int unacknowledged, QueueRecord... queues) {
         List<ConsumerInfo> consumers = Stream.of(queues)
-                .map(queue -> new ConsumerInfo(queue, "tag", null, false, false, 1, 0, 0, true, FieldTable.EMPTY))
+                .map(queue -> new ConsumerInfo(queue, "tag", null, 0, false, false, 1, 0, 0, true, FieldTable.EMPTY))
                 .toList();
         return new ChannelInfo(
                 1, false, false, 1, 0, unacknowledged, 0, 0, 0, ChannelCounters.ofLoop(), consumers, List.of());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.SpreadScene.Worker;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -18,15 +19,41 @@ class SpreadConsumersTest {
     private final SpreadScene scene = new SpreadScene(48, true);
 
     @Test
-    void workersThatStartTogetherGetEvenSharesInOneStepAndKeepThem() {
+    void workersThatStartOneAfterAnotherGetEvenSharesAndKeepThem() {
         for (int i = 0; i < 12; i++) {
             scene.start(1);
             scene.run(200);
         }
-        scene.run(25_000);
+        scene.run(3_000);
         assertThat(scene.shares()).containsOnly(4);
-        assertThat(scene.handOvers()).isEqualTo(44);
+        assertThat(scene.handOvers()).isLessThanOrEqualTo(3 * 48);
         assertThat(scene.queues).allMatch(test -> test.queue.nextDeadline() == Long.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"250, 20", "0, 20", "250, 200", "0, 200"})
+    void workersWithADeepPrefetchFinishABacklogAboutAsSoonAsWithAPrefetchOf2(int prefetch, int jobMillis) {
+        assertThat(millisForBacklog(prefetch, jobMillis)).isLessThan(millisForBacklog(2, jobMillis) * 11 / 10);
+    }
+
+    /** The first of four workers starts a second early. */
+    private static long millisForBacklog(int prefetch, int jobMillis) {
+        SpreadScene ring = new SpreadScene(16, true);
+        ring.backlog = 150;
+        List<Worker> workers = new ArrayList<>();
+        long millis = 0;
+        while (workers.stream().mapToLong(worker -> worker.done).sum() < 16 * 150) {
+            while (workers.size() < (millis < 1_000 ? 1 : 4)) {
+                Worker worker = ring.connect();
+                worker.prefetch = prefetch;
+                worker.jobMillis = jobMillis;
+                workers.add(worker.subscribe(ring.queues));
+            }
+            ring.run(100);
+            millis += 100;
+        }
+        assertThat(millis).isLessThan(16 * 150L * jobMillis / 4 * 13 / 10);
+        return millis;
     }
 
     @Test
@@ -40,11 +67,65 @@ class SpreadConsumersTest {
     }
 
     @Test
-    void severalConsumersOfOneConnectionAreOneWorker() {
-        scene.connect().subscribe(scene.queues).subscribe(scene.queues).subscribe(scene.queues);
+    void aWorkersQueuesAreSharedAmongItsThreadsInWhateverOrderTheySubscribe() {
+        Worker threaded = scene.connect();
+        for (int i = 0; i < 48; i++) {
+            for (int thread = 0; thread < 4; thread++) {
+                threaded.subscribe(scene.queues.subList(i, i + 1), (i + thread) % 4);
+            }
+        }
+        scene.run(1_000);
         scene.start(1);
-        scene.run(15_000);
+        scene.run(5_000);
         assertThat(scene.shares()).containsExactly(24, 24);
+        assertThat(scene.owners().stream().distinct().map(id -> Collections.frequency(scene.owners(), id)))
+                .containsExactlyInAnyOrder(6, 6, 6, 6, 24);
+        assertThat(threaded.doneByThread()).allMatch(done -> done >= 290);
+    }
+
+    @Test
+    void aWorkerThatRestartsUnderItsNameGetsItsQueuesBackAndNoOtherQueueMoves() {
+        Worker old = scene.start(12).get(4);
+        scene.run(5_000);
+        List<Long> before = scene.owners();
+
+        old.crash();
+        scene.run(2_000);
+        Worker restarted = scene.connect();
+        restarted.id = old.id;
+        restarted.subscribe(scene.queues);
+        scene.run(5_000);
+        assertThat(scene.owners()).isEqualTo(before);
+        assertThat(scene.handOvers()).isEqualTo(4);
+    }
+
+    @Test
+    void aWorkerThatHangsGetsNoFurtherQueueUntilItGoesOn() {
+        List<Worker> workers = scene.start(4);
+        Worker hung = workers.get(3);
+        scene.run(5_000);
+        hung.jobMillis = Long.MAX_VALUE;
+        scene.run(10_000);
+        for (Worker old : workers.subList(0, 3)) {
+            scene.start(1);
+            scene.run(5_000);
+            old.crash();
+            scene.run(5_000);
+            assertThat(hung.share()).isEqualTo(12);
+        }
+
+        hung.jobMillis = 20;
+        scene.run(10_000);
+        assertThat(scene.shares()).containsOnly(12);
+    }
+
+    @Test
+    void aWorkerThatHangsGetsTheQueuesThatNoOtherCanTake() {
+        List<Worker> workers = scene.start(2);
+        workers.get(0).jobMillis = Long.MAX_VALUE;
+        scene.run(10_000);
+        workers.get(1).crash();
+        assertThat(scene.shares()).containsExactly(48);
     }
 
     @Test
@@ -103,18 +184,37 @@ class SpreadConsumersTest {
         assertThat(scene.handOvers() - before).isLessThanOrEqualTo(2 * 48);
     }
 
-    /** The crashing worker finishes no job, and the others' rate depends on their number of queues. */
-    @ParameterizedTest
-    @ValueSource(ints = {1_000, 3_500, 7_000, 25_000})
-    void aCrashLoopCostsTheOthersAtMostATenthOfTheirRate(int stayMillis) {
-        SpreadScene ring = new SpreadScene(6, true);
-        List<Worker> others = new ArrayList<>();
-        for (int i = 0; i < 2; i++) {
-            Worker worker = ring.connect();
-            worker.hasThreadPerQueue = true;
-            worker.jobMillis = 100;
-            others.add(worker.subscribe(ring.queues));
+    /** Each worker exits after 250 jobs, and starts again half a second later. With fixed queues, it would be busy in between. */
+    @Test
+    void workersThatKeepRestartingAreBusyNearlyAllTheirLives() {
+        SpreadScene ring = new SpreadScene(16, true);
+        Worker[] running = new Worker[4];
+        int[] startSteps = {0, 10, 20, 30};
+        long done = 0;
+        long livedMillis = 0;
+        for (int step = 0; step < 1_200; step++) {
+            for (int i = 0; i < running.length; i++) {
+                if (step == startSteps[i]) {
+                    running[i] = ring.start(1).get(0);
+                    running[i].jobMillis = 40;
+                } else if (step > startSteps[i] && running[i].done >= 250) {
+                    running[i].crash();
+                    done += running[i].done;
+                    livedMillis += 100L * (step - startSteps[i]);
+                    startSteps[i] = step + 5;
+                }
+            }
+            ring.run(100);
         }
+        assertThat(done * 40).isGreaterThan(livedMillis * 93 / 100);
+    }
+
+    /** The crashing worker finishes no job. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 1_000, 7_000, 25_000})
+    void theOthersStayBusyBesideAWorkerThatKeepsCrashing(int stayMillis) {
+        SpreadScene ring = new SpreadScene(6, true);
+        List<Worker> others = ring.start(2);
         for (int round = 0; round < 10; round++) {
             Worker crashing = ring.connect();
             crashing.jobMillis = Long.MAX_VALUE;
@@ -123,12 +223,8 @@ class SpreadConsumersTest {
             crashing.crash();
             ring.run(500);
         }
-        long undisturbed = 6 * 10L * (stayMillis + 500) / 100;
-        assertThat(others.get(0).done + others.get(1).done).isGreaterThan(undisturbed * 9 / 10);
-
-        ring.start(1);
-        ring.run(stayMillis + 7_000L);
-        assertThat(ring.shares()).as("once the worker stays").containsOnly(2);
+        long undisturbed = 10L * (stayMillis + 500) / 20;
+        assertThat(others).allMatch(worker -> worker.done > undisturbed * 95 / 100);
     }
 
     @Test
@@ -163,18 +259,40 @@ class SpreadConsumersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {250, 0})
-    void aWorkerWithOneThreadAndMinutesOfPrefetchedWorkHandsOverInTheEnd(int prefetch) {
+    void aWorkerWithADeepPrefetchHandsOverWithinSecondsAndIsNeverIdle(int prefetch) {
         Worker busy = scene.connect();
         busy.prefetch = prefetch;
         busy.subscribe(scene.queues);
-        scene.run(7_000);
+        scene.run(120_000);
         scene.start(1);
-        int seconds = 0;
-        for (; seconds < 300 && busy.share() > 24; seconds += 10) {
-            scene.run(10_000);
-        }
+        scene.run(5_000);
         assertThat(scene.shares()).containsOnly(24);
-        assertThat(busy.done).as("it was never idle").isGreaterThan(seconds * 49L);
+        assertThat(busy.done).isGreaterThan(125 * 49L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 50", "16, 50", "1, 1000", "16, 1000"})
+    void aWorkerThatAcknowledgesInBatchesWaitsOnlyForItsFirstBatch(int queues, int batch) {
+        SpreadScene ring = new SpreadScene(queues, true);
+        Worker batching = ring.connect();
+        batching.prefetch = 0;
+        batching.batch = batch;
+        batching.subscribe(ring.queues);
+        ring.run(120_000);
+        assertThat(batching.done).isGreaterThan((120 - 8) * 50L);
+    }
+
+    @Test
+    void countdownsOfOneQueueDoNotFillItsShareOfTheWindow() {
+        SpreadScene ring = new SpreadScene(16, true);
+        Worker worker = ring.connect();
+        worker.prefetch = 0;
+        worker.isCountdown = number -> number % 3 == 0;
+        worker.countdownMillis = 3_600_000;
+        worker.subscribe(ring.queues);
+        ring.run(30_000);
+        assertThat(worker.done).isGreaterThan(28 * 50L);
+        assertThat(ring.queues).allMatch(test -> test.queue.unacknowledged() > 20);
     }
 
     @Test

@@ -39,7 +39,14 @@ class SpreadHandOverTest {
         return new QueueConsumer(
                 test.channel,
                 new Subscription(
-                        tag, noAck, false, prefetch, needsCredit, priority, MemberOptions.DEFAULT, tag.hashCode()));
+                        tag,
+                        noAck,
+                        false,
+                        prefetch,
+                        needsCredit,
+                        priority,
+                        MemberOptions.DEFAULT,
+                        (long) tag.hashCode() << 16));
     }
 
     /** Ticks only at deadlines, as a leader does. */
@@ -206,7 +213,7 @@ class SpreadHandOverTest {
         test.publish("held");
         add(tags.get(1), false, 0, false);
         add(tags.get(0), false, 0, true);
-        test.now += STEADY_MILLIS;
+        pass(STEADY_MILLIS);
         test.queue.remove(List.of(leaving), test.channel.taken(), test.now);
         assertThat(test.queue.activeConsumer().tag()).isEqualTo(tags.get(1));
     }

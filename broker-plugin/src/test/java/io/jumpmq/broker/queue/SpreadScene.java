@@ -6,9 +6,12 @@ import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.ConsumerEndpoint;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.RingShares;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.Subscription;
+import io.jumpmq.broker.queue.port.WorkerIds;
 import io.jumpmq.broker.queue.settings.MemberOptions;
+import io.jumpmq.broker.queue.window.ChannelWindow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -20,17 +23,25 @@ import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 
 /**
- * The queues of a ring, which always have a backlog, and workers with simulated jobs. A queue ticks only at its deadline. Each delivery
+ * The queues of a ring, which have a backlog, and workers with simulated jobs. A queue ticks only at its deadline. Each delivery
  * checks that no other consumer holds one of that queue, and that it is the queue's next message, unless a worker has crashed.
  */
 final class SpreadScene {
     private static final int STEP_MILLIS = 10;
 
+    /** The backlog ends here for a consumer that takes all that it can get. */
+    private static final int MAX_HELD = 2_000;
+
     final List<QueueUnderTest> queues = new ArrayList<>();
     private final List<Worker> workers = new ArrayList<>();
     private final Map<QueueUnderTest, Long> nextPositions = new HashMap<>();
     private long now = QueueUnderTest.START;
+    private final Map<QueueUnderTest, Integer> published = new HashMap<>();
+    private final boolean isSpread;
     private long lastWorker;
+
+    /** How many messages each queue gets in all. */
+    int backlog = Integer.MAX_VALUE;
 
     SpreadScene(int queueCount, boolean isSpread) {
         this(queueCount, queueCount, isSpread);
@@ -38,6 +49,7 @@ final class SpreadScene {
 
     /** Runs only the first queues of a larger ring. */
     SpreadScene(int queueCount, int ringSize, boolean isSpread) {
+        this.isSpread = isSpread;
         Map<String, Integer> weights = new LinkedHashMap<>();
         IntStream.range(0, ringSize).forEach(i -> weights.put("q" + i, 1));
         RingShares ring = new RingShares(weights, SpreadLimits.DEFAULT);
@@ -48,17 +60,77 @@ final class SpreadScene {
         }
     }
 
-    private record Job(QueueUnderTest from, QueueConsumer consumer, Delivery delivery) {}
+    private record Job(Feed from, long tag, Delivery delivery) {}
 
-    /** One thread of a worker. */
+    /** One thread of a worker, with its channel. */
     private static final class Handler {
+        final ChannelWindow window = new ChannelWindow();
         final Deque<Job> buffer = new ArrayDeque<>();
         final List<Job> unacknowledged = new ArrayList<>();
+        long lastTag;
         long busyMillis;
+        long done;
+    }
+
+    /** One subscription of a worker. */
+    private final class Feed implements ConsumerEndpoint, ChannelWindow.Member {
+        final Worker worker;
+        final QueueUnderTest test;
+        final Handler handler;
+        final ChannelWindow.Share share = new ChannelWindow.Share(this);
+        final QueueConsumer consumer;
+
+        Feed(Worker worker, QueueUnderTest test, int channel) {
+            this.worker = worker;
+            this.test = test;
+            this.handler = worker.handlers.computeIfAbsent(channel, key -> new Handler());
+            long id = WorkerIds.of(worker.id, channel);
+            this.consumer = new QueueConsumer(
+                    this,
+                    new Subscription("c", false, false, limit(), false, worker.priority, MemberOptions.DEFAULT, id));
+        }
+
+        int limit() {
+            return worker.prefetch == 0 ? share.limit() : Math.min(worker.prefetch, share.limit());
+        }
+
+        @Override
+        public boolean isSpread() {
+            return isSpread;
+        }
+
+        @Override
+        public void limitChanged() {
+            worker.inFlight.add(() -> test.queue.setPrefetch(consumer, limit(), now));
+        }
+
+        @Override
+        public void deliver(QueueConsumer to, Delivery delivery) {
+            check(test, consumer, delivery);
+            Job job = new Job(this, ++handler.lastTag, delivery);
+            handler.window.delivered(share, job.tag, now);
+            worker.inFlight.add(
+                    () -> test.queue.written(consumer, delivery.message().footprint(), now));
+            if (worker.isCountdown.test(++worker.received)) {
+                worker.countdowns.add(Map.entry(now + worker.countdownMillis, job));
+            } else {
+                handler.buffer.add(job);
+            }
+        }
+
+        @Override
+        public void cancelled(QueueConsumer cancelled) {}
+
+        @Override
+        public void wantsCredit(QueueConsumer wanting) {}
+
+        @Override
+        public void creditReturned(QueueConsumer returning, int count) {}
     }
 
     /** A connection. Set its fields before it subscribes. */
     final class Worker {
+        long id = ++lastWorker << 16;
         int prefetch = 5;
         int priority;
         long jobMillis = 20;
@@ -71,97 +143,89 @@ final class SpreadScene {
         long countdownMillis;
         long done;
 
-        private final long id = ++lastWorker;
         private final Map<Integer, Handler> handlers = new LinkedHashMap<>();
-        private final List<Job> subscriptions = new ArrayList<>();
-        private final List<Job> unwritten = new ArrayList<>();
+        private final List<Feed> feeds = new ArrayList<>();
+        private final Deque<Runnable> inFlight = new ArrayDeque<>();
         private final Deque<Map.Entry<Long, Job>> countdowns = new ArrayDeque<>();
         private long received;
 
         Worker subscribe(List<QueueUnderTest> some) {
+            return subscribe(some, 0);
+        }
+
+        Worker subscribe(List<QueueUnderTest> some, int thread) {
             for (QueueUnderTest test : some) {
-                Handler handler =
-                        handlers.computeIfAbsent(hasThreadPerQueue ? queues.indexOf(test) : 0, key -> new Handler());
-                QueueConsumer consumer = new QueueConsumer(
-                        endpoint(test, handler),
-                        new Subscription("c", false, false, prefetch, false, priority, MemberOptions.DEFAULT, id));
-                subscriptions.add(new Job(test, consumer, null));
-                test.queue.add(consumer, now);
+                Feed feed = new Feed(this, test, hasThreadPerQueue ? queues.indexOf(test) : thread);
+                feeds.add(feed);
+                test.queue.add(feed.consumer, now);
             }
             return this;
         }
 
-        private ConsumerEndpoint endpoint(QueueUnderTest test, Handler handler) {
-            return new ConsumerEndpoint() {
-                @Override
-                public void deliver(QueueConsumer consumer, Delivery delivery) {
-                    check(test, consumer, delivery);
-                    Job job = new Job(test, consumer, delivery);
-                    unwritten.add(job);
-                    if (isCountdown.test(++received)) {
-                        countdowns.add(Map.entry(now + countdownMillis, job));
-                    } else {
-                        handler.buffer.add(job);
-                    }
-                }
-
-                @Override
-                public void cancelled(QueueConsumer consumer) {}
-
-                @Override
-                public void wantsCredit(QueueConsumer consumer) {}
-
-                @Override
-                public void creditReturned(QueueConsumer consumer, int count) {}
-            };
-        }
-
         private void work() {
-            List<Job> written = List.copyOf(unwritten);
-            unwritten.clear();
-            written.forEach(job ->
-                    job.from.queue.written(job.consumer, job.delivery.message().footprint(), now));
+            while (!inFlight.isEmpty()) {
+                inFlight.remove().run();
+            }
             while (!countdowns.isEmpty() && countdowns.element().getKey() <= now) {
                 acknowledge(countdowns.remove().getValue());
             }
-            for (Handler handler : handlers.values()) {
-                handler.busyMillis += handler.buffer.isEmpty() ? 0 : STEP_MILLIS;
-                if (handler.busyMillis >= jobMillis) {
-                    handler.busyMillis = 0;
-                    handler.unacknowledged.add(handler.buffer.remove());
-                    done++;
-                }
-                if (handler.unacknowledged.size() == batch) {
-                    handler.unacknowledged.forEach(this::acknowledge);
-                    handler.unacknowledged.clear();
-                }
+            handlers.values().forEach(this::work);
+            if (now % ChannelProgress.INTERVAL_MILLIS == 0) {
+                feeds.forEach(feed -> feed.consumer.noteProgress(progressOf(feed.handler), now));
             }
         }
 
+        private void work(Handler handler) {
+            handler.busyMillis += handler.buffer.isEmpty() ? 0 : STEP_MILLIS;
+            if (handler.busyMillis >= jobMillis) {
+                handler.busyMillis = 0;
+                handler.unacknowledged.add(handler.buffer.remove());
+                handler.done++;
+                done++;
+            }
+            if (handler.unacknowledged.size() == batch) {
+                handler.unacknowledged.forEach(this::acknowledge);
+                handler.unacknowledged.clear();
+            }
+            if (now % 1_000 == 0) {
+                handler.window.onTick(now);
+            }
+        }
+
+        private static ChannelProgress progressOf(Handler handler) {
+            return new ChannelProgress(ChannelProgress.Turn.REACHED, handler.busyMillis);
+        }
+
         private void acknowledge(Job job) {
-            job.from.queue.acknowledge(job.delivery, now);
+            job.from.handler.window.settled(job.from.share, job.tag, now);
+            job.from.test.queue.acknowledge(job.delivery, now);
         }
 
         /** Cancels its consumers, and goes on with its buffer. */
         void cancel() {
-            subscriptions.forEach(subscription -> subscription.from.queue.remove(subscription.consumer, now));
+            feeds.forEach(feed -> feed.test.queue.remove(feed.consumer, now));
         }
 
         void crash() {
             workers.remove(this);
-            for (Job subscription : subscriptions) {
-                List<Delivery> held = handlers.values().stream()
-                        .flatMap(handler -> handler.buffer.stream())
-                        .filter(job -> job.consumer.equals(subscription.consumer))
+            for (Feed feed : feeds) {
+                List<Delivery> held = feed.handler.buffer.stream()
+                        .filter(job -> job.from.equals(feed))
                         .map(Job::delivery)
                         .toList();
-                held.forEach(delivery -> nextPositions.merge(subscription.from, delivery.position(), Math::min));
-                subscription.from.queue.remove(List.of(subscription.consumer), held, now);
+                held.forEach(delivery -> nextPositions.merge(feed.test, delivery.position(), Math::min));
+                feed.test.queue.remove(List.of(feed.consumer), held, now);
             }
         }
 
         int share() {
-            return (int) owners().stream().filter(owner -> owner == id).count();
+            return (int) owners().stream()
+                    .filter(owner -> WorkerIds.workerOf(owner) == id)
+                    .count();
+        }
+
+        List<Long> doneByThread() {
+            return handlers.values().stream().map(handler -> handler.done).toList();
         }
     }
 
@@ -192,9 +256,11 @@ final class SpreadScene {
             now += STEP_MILLIS;
             for (QueueUnderTest test : queues) {
                 test.now = now;
-                // The limit ends the loop for a consumer without a prefetch limit.
-                while (test.queue.ready() == 0 && test.queue.unacknowledged() <= 250) {
+                while (test.queue.ready() < 2
+                        && test.queue.unacknowledged() < MAX_HELD
+                        && published.getOrDefault(test, 0) < backlog) {
                     test.publish("m");
+                    published.merge(test, 1, Integer::sum);
                 }
                 if (test.queue.nextDeadline() <= now) {
                     test.queue.tick(now);

@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.delivery;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.jumpmq.broker.queue.backlog.SpreadLimits;
+import io.jumpmq.broker.queue.port.WorkerIds;
 import io.jumpmq.ring.Spread;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayDeque;
@@ -10,6 +11,9 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The queues among which one ring spreads its workers, and the latest results of {@link Spread} for them. The leaders on a node
@@ -26,24 +30,33 @@ public final class RingShares {
      */
     public record Place(RingShares ring, int index, long waitTimeoutMillis) {
         /**
-         * The queue's worker, if all queues of the ring have these workers. It is empty if the ring has used up its budget,
-         * because its queues see many different sets of workers.
+         * The queue's consumer, if all queues of the ring have these consumers. The rule first chooses a worker, and then spreads
+         * that worker's queues over its channels. The result is empty if the ring has used up its budget, because its queues see
+         * many different sets of workers.
          *
-         * @param workers in ascending order, and at least one
+         * @param ids the consumers' {@link WorkerIds}, in ascending order; at least one
          */
-        OptionalLong workerAmong(long[] workers, long nowMillis) {
-            return (long) ring.queues.length * workers.length > ring.limits.pairs()
-                    ? OptionalLong.of(firstChoice(workers))
-                    : ring.workerOf(index, workers, nowMillis);
+        OptionalLong choose(long[] ids, long nowMillis) {
+            return (long) ring.queues.length * workersOf(ids).length > ring.limits.pairs()
+                    ? OptionalLong.of(firstChoice(ids))
+                    : ring.choose(index, ids, nowMillis);
         }
 
-        long firstChoice(long[] workers) {
-            return Spread.firstChoice(ring.queues[index], workers);
+        /** Chooses without regard to the ring's other queues. */
+        long firstChoice(long[] ids) {
+            long queue = ring.queues[index];
+            return Spread.firstChoice(queue, channelsOf(Spread.firstChoice(queue, workersOf(ids)), ids));
         }
     }
 
-    @SuppressWarnings("ArrayRecordComponent") // The arrays are never changed, and these records are not compared.
-    private record Result(long[] workers, long[] owners) {}
+    /**
+     * The last three arrays have an element for each queue.
+     *
+     * @param channelCounts over how many channels its worker's queues were last spread; 0 if they were not
+     * @param channels which of these channels it got then, counted from 0
+     */
+    @SuppressWarnings("ArrayRecordComponent") // These records are not compared.
+    private record Result(long[] workers, long[] owners, int[] channelCounts, int[] channels) {}
 
     final SpreadLimits limits;
 
@@ -71,22 +84,69 @@ public final class RingShares {
         return Arrays.equals(queues, other.queues) && Arrays.equals(weights, other.weights);
     }
 
-    private synchronized OptionalLong workerOf(int index, long[] workers, long nowMillis) {
-        for (Result result : results) {
-            if (Arrays.equals(result.workers, workers)) {
-                return OptionalLong.of(result.owners[index]);
-            }
-        }
-        if (spentUntilMillis > nowMillis + BUDGET_MILLIS) {
+    private static long[] workersOf(long[] ids) {
+        return Arrays.stream(ids).map(WorkerIds::workerOf).distinct().toArray();
+    }
+
+    private static long[] channelsOf(long worker, long[] ids) {
+        return Arrays.stream(ids).filter(id -> WorkerIds.workerOf(id) == worker).toArray();
+    }
+
+    private synchronized OptionalLong choose(int index, long[] ids, long nowMillis) {
+        Result result = resultFor(workersOf(ids), nowMillis);
+        if (result == null) {
             return OptionalLong.empty();
         }
-        spentUntilMillis = Math.max(spentUntilMillis, nowMillis)
-                + 1
-                + BUDGET_MILLIS * queues.length * workers.length / limits.pairs();
-        results.addFirst(new Result(workers, Spread.assign(queues, weights, workers)));
+        long[] channels = channelsOf(result.owners[index], ids);
+        if (channels.length == 1) {
+            return OptionalLong.of(channels[0]);
+        } else if (result.channelCounts[index] != channels.length) {
+            if (isBudgetSpent(nowMillis)) {
+                return OptionalLong.empty();
+            }
+            spreadOverChannels(result, result.owners[index], channels.length, nowMillis);
+        }
+        return OptionalLong.of(channels[result.channels[index]]);
+    }
+
+    private @Nullable Result resultFor(long[] workers, long nowMillis) {
+        for (Result result : results) {
+            if (Arrays.equals(result.workers, workers)) {
+                return result;
+            }
+        }
+        if (isBudgetSpent(nowMillis)) {
+            return null;
+        }
+        spend((long) queues.length * workers.length, nowMillis);
+        results.addFirst(new Result(
+                workers, Spread.assign(queues, weights, workers), new int[queues.length], new int[queues.length]));
         if (results.size() > limits.results()) {
             results.removeLast();
         }
-        return OptionalLong.of(results.getFirst().owners[index]);
+        return results.getFirst();
+    }
+
+    private void spreadOverChannels(Result result, long worker, int count, long nowMillis) {
+        int[] own = IntStream.range(0, queues.length)
+                .filter(queue -> result.owners[queue] == worker)
+                .toArray();
+        spend((long) own.length * count, nowMillis);
+        long[] channels = Spread.assign(
+                Arrays.stream(own).mapToLong(queue -> queues[queue]).toArray(),
+                Arrays.stream(own).map(queue -> weights[queue]).toArray(),
+                LongStream.range(0, count).toArray());
+        for (int i = 0; i < own.length; i++) {
+            result.channelCounts[own[i]] = count;
+            result.channels[own[i]] = (int) channels[i];
+        }
+    }
+
+    private boolean isBudgetSpent(long nowMillis) {
+        return spentUntilMillis > nowMillis + BUDGET_MILLIS;
+    }
+
+    private void spend(long pairs, long nowMillis) {
+        spentUntilMillis = Math.max(spentUntilMillis, nowMillis) + 1 + BUDGET_MILLIS * pairs / limits.pairs();
     }
 }

@@ -112,7 +112,7 @@ public final class KeyLookup {
     public static boolean waitsInPrefetch(QueueEntry entry, long periodMillis, long nowMillis) {
         ElasticMember member = ElasticMember.of(entry.consumer());
         return member != null
-                && member.profile().hasAcknowledgedSince(nowMillis - periodMillis + 1)
+                && member.profile().pattern().hasAcknowledgedSince(nowMillis - periodMillis + 1)
                 && !ElasticMember.isPassed(entry);
     }
 

@@ -13,8 +13,8 @@ import io.jumpmq.value.ReplyCode;
  * @param needsCredit whether each delivery needs {@linkplain QueuePort#credit credit}, of which there is none at first
  * @param priority consumers of the highest priority get all messages while they have capacity; usually 0
  * @param member the consumer's options as a member of an elastic queue; other queues ignore them
- * @param worker identifies the consumer's connection on all nodes, if the queue has a single active consumer; otherwise {@link
- *     #NO_WORKER}
+ * @param worker identifies the consumer's worker and channel on all nodes, as {@link WorkerIds} describes; {@link #NO_WORKER} in an
+ *     elastic queue
  */
 public record Subscription(
         String tag,
@@ -44,6 +44,10 @@ public record Subscription(
                     ReplyCode.ACCESS_REFUSED,
                     "names that begin with '" + ONE_TIME_SHOVEL_TAG_PREFIX + "' are reserved for the broker's shovels");
         }
+    }
+
+    public Subscription withPrefetch(int limit) {
+        return new Subscription(tag, noAck, exclusive, limit, needsCredit, priority, member, worker);
     }
 
     /** A subscription without a worker. */

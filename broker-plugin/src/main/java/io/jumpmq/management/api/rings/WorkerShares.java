@@ -1,11 +1,13 @@
 package io.jumpmq.management.api.rings;
 
+import io.jumpmq.broker.queue.port.WorkerIds;
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +24,15 @@ final class WorkerShares {
      *
      * @param candidate the queues on which no other worker has a higher priority
      */
-    private record Worker(WorkersPart.Worker reported, BitSet active, BitSet standby, BitSet candidate) {}
+    private record Worker(WorkersPart.Worker reported, BitSet active, BitSet standby, BitSet candidate) {
+        /** A worker with a name can be connected to several nodes. */
+        Worker with(Worker elsewhere) {
+            active.or(elsewhere.active);
+            standby.or(elsewhere.standby);
+            candidate.or(elsewhere.candidate);
+            return this;
+        }
+    }
 
     private final List<String> queues;
     private final int[] weights;
@@ -46,23 +56,29 @@ final class WorkerShares {
         Map<String, Integer> priorities = new HashMap<>();
         Map<String, Long> activeWorkers = new HashMap<>();
         for (WorkersPart part : parts) {
-            activeWorkers.putAll(part.activeWorkers());
+            part.activeWorkers().forEach((queue, id) -> activeWorkers.put(queue, WorkerIds.workerOf(id)));
             for (int i = 0; i < part.queues().size(); i++) {
                 priorities.merge(part.queues().get(i), part.priorities().get(i), Math::max);
             }
         }
-        parts.forEach(part -> add(part, priorities, activeWorkers));
+        Map<Long, Worker> byId = new LinkedHashMap<>();
+        parts.forEach(part -> add(part, priorities, activeWorkers, byId));
+        workers.addAll(byId.values());
         workers.sort(Comparator.comparingLong((Worker worker) -> -weight(worker))
                 .thenComparing(worker -> String.valueOf(worker.reported.clientName()))
                 .thenComparing(worker -> worker.reported.connection()));
     }
 
     /** A queue whose leader has not reported counts for no worker. */
-    private void add(WorkersPart part, Map<String, Integer> priorities, Map<String, Long> activeWorkers) {
+    private void add(
+            WorkersPart part,
+            Map<String, Integer> priorities,
+            Map<String, Long> activeWorkers,
+            Map<Long, Worker> byId) {
         IntPredicate hasHighestPriority = i ->
                 part.priorities().get(i).equals(priorities.get(part.queues().get(i)));
         for (WorkersPart.Worker reported : part.workers()) {
-            Long id = reported.id();
+            Long id = WorkerIds.workerOf(reported.id());
             BitSet active = read(
                     part,
                     reported.subscribed(),
@@ -72,7 +88,8 @@ final class WorkerShares {
                     reported.subscribed(),
                     i -> activeWorkers.containsKey(part.queues().get(i)));
             standby.andNot(active);
-            workers.add(new Worker(reported, active, standby, read(part, reported.preferred(), hasHighestPriority)));
+            BitSet candidate = read(part, reported.preferred(), hasHighestPriority);
+            byId.merge(id, new Worker(reported, active, standby, candidate), Worker::with);
         }
     }
 

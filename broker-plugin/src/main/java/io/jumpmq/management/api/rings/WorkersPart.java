@@ -2,6 +2,7 @@ package io.jumpmq.management.api.rings;
 
 import io.jumpmq.broker.catalog.ConsumerWorker;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.queue.port.WorkerIds;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConsumerInfo;
 import java.util.ArrayList;
@@ -13,7 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +38,11 @@ record WorkersPart(
     static final int MAX_WORKERS = 200;
 
     /**
-     * A connection with two sets of queues, each as Base64.
+     * A worker with two sets of queues, each as Base64.
      *
-     * @param id see {@link ConsumerWorker}
+     * @param id see {@link WorkerIds#workerOf}
+     * @param connection the first of its connections to this node
+     * @param clientName its {@code x-member-id}, or else the name that the client has given that connection
      * @param preferred the queues on which it has the priority in {@link #priorities}
      */
     record Worker(
@@ -49,6 +52,8 @@ record WorkersPart(
             String peerAddress,
             String subscribed,
             String preferred) {}
+
+    private record Subscribed(ConnectionInfo connection, ConsumerInfo consumer) {}
 
     private record Ranked(Worker worker, long activeCount) {}
 
@@ -62,8 +67,13 @@ record WorkersPart(
                 priorities.set(index, consumer.priority());
             }
         });
-        List<Worker> workers = connections.stream()
-                .flatMap(connection -> worker(connection, indexes, priorities).stream())
+        Map<Long, List<Subscribed>> byWorker = connections.stream()
+                .sorted(Comparator.comparing(ConnectionInfo::name))
+                .flatMap(connection -> consumers(connection).map(consumer -> new Subscribed(connection, consumer)))
+                .filter(one -> indexes.containsKey(one.consumer.queue()))
+                .collect(Collectors.groupingBy(one -> WorkerIds.workerOf(one.consumer.worker())));
+        List<Worker> workers = byWorker.values().stream()
+                .map(subscriptions -> worker(subscriptions, indexes, priorities))
                 .sorted(Comparator.comparingLong((Ranked one) -> -one.activeCount)
                         .thenComparing(one -> one.worker.connection))
                 .map(Ranked::worker)
@@ -81,15 +91,11 @@ record WorkersPart(
         return connection.channels().stream().flatMap(channel -> channel.consumers().stream());
     }
 
-    /** Empty if the connection subscribes to none of the queues. */
-    private static Optional<Ranked> worker(
-            ConnectionInfo connection, Map<QueueRecord, Integer> indexes, List<Integer> priorities) {
-        List<ConsumerInfo> consumers = consumers(connection)
-                .filter(one -> indexes.containsKey(one.queue()))
-                .toList();
-        if (consumers.isEmpty()) {
-            return Optional.empty();
-        }
+    private static Ranked worker(
+            List<Subscribed> subscriptions, Map<QueueRecord, Integer> indexes, List<Integer> priorities) {
+        ConnectionInfo connection = subscriptions.get(0).connection;
+        List<ConsumerInfo> consumers =
+                subscriptions.stream().map(Subscribed::consumer).toList();
         BitSet subscribed = new BitSet();
         BitSet preferred = new BitSet();
         for (ConsumerInfo consumer : consumers) {
@@ -99,15 +105,16 @@ record WorkersPart(
                 preferred.set(index);
             }
         }
+        String name = ConsumerWorker.nameIn(consumers.get(0).arguments()::get);
         Worker worker = new Worker(
-                ConsumerWorker.of(connection.id(), consumers.get(0).queue()),
+                WorkerIds.workerOf(consumers.get(0).worker()),
                 connection.name(),
-                ConnectionInfo.shortClientName(connection.clientProperties()),
+                name == null ? ConnectionInfo.shortClientName(connection.clientProperties()) : name,
                 connection.socket().peerAddress(),
                 encode(subscribed),
                 encode(preferred));
-        return Optional.of(new Ranked(
-                worker, consumers.stream().filter(ConsumerInfo::active).count()));
+        return new Ranked(
+                worker, consumers.stream().filter(ConsumerInfo::active).count());
     }
 
     private static String encode(BitSet queues) {

@@ -26,30 +26,31 @@ class RingSharesTest {
     }
 
     private static long[] workers(int first, int count) {
-        return LongStream.range(first, first + count).toArray();
+        return LongStream.range(first, first + count)
+                .map(worker -> worker << 16)
+                .toArray();
     }
 
     @Test
     void queuesThatSeeTheSameWorkersShareOneResult() {
         assertThat(IntStream.range(0, QUEUES))
-                .allMatch(queue -> place(queue).workerAmong(workers(0, 100), 0).isPresent());
+                .allMatch(queue -> place(queue).choose(workers(0, 100), 0).isPresent());
     }
 
     @Test
     void queuesThatSeeDifferentWorkersMustWaitOnceTheBudgetIsSpent() {
         assertThat(IntStream.range(0, QUEUES)
                         .filter(queue ->
-                                place(queue).workerAmong(workers(queue, 100), 0).isPresent()))
+                                place(queue).choose(workers(queue, 100), 0).isPresent()))
                 .hasSize(SpreadLimits.DEFAULT.pairs() / QUEUES / 100);
-        assertThat(place(99).workerAmong(workers(99, 100), RingShares.BUDGET_MILLIS))
-                .isPresent();
+        assertThat(place(99).choose(workers(99, 100), RingShares.BUDGET_MILLIS)).isPresent();
     }
 
     @Test
     void beyondTheLimitEachQueueTakesItsFirstChoice() {
         long[] workers = workers(0, SpreadLimits.DEFAULT.pairs() / QUEUES + 1);
         assertThat(IntStream.range(0, QUEUES))
-                .allMatch(queue -> place(queue).workerAmong(workers, 0).getAsLong()
+                .allMatch(queue -> place(queue).choose(workers, 0).getAsLong()
                         == place(queue).firstChoice(workers));
     }
 }

@@ -23,13 +23,17 @@ class WorkerSharesTest {
         return IntStream.range(0, count).mapToObj(i -> "q" + i).toList();
     }
 
+    private static long worker(int number) {
+        return (long) number << 16;
+    }
+
     /** A node's part, whose workers subscribe to all queues with one priority. */
     private static WorkersPart part(List<String> queues, int priority, Map<String, Long> active, IntStream ids) {
         BitSet all = new BitSet();
         all.set(0, queues.size());
         String encoded = Base64.getEncoder().encodeToString(all.toByteArray());
         List<WorkersPart.Worker> workers = ids.mapToObj(
-                        id -> new WorkersPart.Worker(id, "c" + id, "w" + id, "a" + id, encoded, encoded))
+                        id -> new WorkersPart.Worker(worker(id), "c" + id, "w" + id, "a" + id, encoded, encoded))
                 .toList();
         return new WorkersPart(queues, Collections.nCopies(queues.size(), priority), active, workers, 0);
     }
@@ -55,7 +59,7 @@ class WorkerSharesTest {
     void oneWorkerHasMostQueuesOnlyIfSpreadingWouldShareThem(String holders, int secondPriority, boolean isNoted) {
         List<String> queues = queues(holders.length());
         Map<String, Long> active = new HashMap<>();
-        queues.forEach(queue -> active.put(queue, Long.valueOf(holders.substring(active.size(), active.size() + 1))));
+        queues.forEach(queue -> active.put(queue, worker(holders.charAt(active.size()) - '0')));
 
         WorkerShares shares = shares(
                 queues,
@@ -67,8 +71,11 @@ class WorkerSharesTest {
 
     @Test
     void queuesAreMatchedByNameAndOneWhoseLeaderIsSilentCountsForNoWorker() {
-        WorkersPart behind =
-                part(List.of("gone", "q2", "q1", "q0"), 0, Map.of("gone", 1L, "q0", 1L, "q1", 7L), IntStream.of(1));
+        WorkersPart behind = part(
+                List.of("gone", "q2", "q1", "q0"),
+                0,
+                Map.of("gone", worker(1), "q0", worker(1), "q1", worker(7)),
+                IntStream.of(1));
 
         assertThat(shares(queues(3), behind).listed())
                 .extracting(RingWorkers.Worker::activeQueues, RingWorkers.Worker::standbyQueues)
@@ -76,10 +83,20 @@ class WorkerSharesTest {
     }
 
     @Test
+    void aWorkerWithConnectionsToTwoNodesIsListedOnceWithTheQueuesOfAllItsChannels() {
+        WorkerShares shares = shares(
+                queues(2),
+                part(List.of("q0"), 0, Map.of("q0", worker(1) + 1), IntStream.of(1)),
+                part(List.of("q1"), 0, Map.of("q1", worker(1) + 2), IntStream.of(1)));
+
+        assertThat(shares.listed()).extracting(RingWorkers.Worker::activeQueues).containsExactly(queues(2));
+    }
+
+    @Test
     void theDocumentOfManyWorkersAndQueuesStaysSmallAndHasTheBusiestWorker() {
         List<String> queues = queues(1_000);
         Map<String, Long> active = new HashMap<>();
-        queues.forEach(queue -> active.put(queue, 300L));
+        queues.forEach(queue -> active.put(queue, worker(300)));
 
         WorkerShares shares = shares(
                 queues,

@@ -13,6 +13,7 @@ import io.jumpmq.broker.queue.elastic.members.ElasticMembers;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.KeyOperations;
 import io.jumpmq.broker.queue.stats.Verdict.Age;
+import io.jumpmq.broker.queue.window.AckPattern;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -289,7 +290,7 @@ public final class LagMeter {
     private boolean delaysOnlyItsBucket(MemberLag holder, Bucket bucket, long nowMillis) {
         return capacity > 0
                 && !holder.isFull()
-                && !holder.member().profile().hasAcknowledgedSince(nowMillis - toleranceMillis)
+                && !holder.member().profile().pattern().hasAcknowledgedSince(nowMillis - toleranceMillis)
                 && holder.buffered() <= MAX_WAITING_DELIVERIES
                 && (bucket.count() == 0 || holder.member().profile().lastMillis() <= toleranceMillis);
     }
@@ -353,7 +354,7 @@ public final class LagMeter {
         boolean isSilent = capacity == 0 && profile.awaitedMillis() >= KeyOperations.OVERDUE_MILLIS;
         lag.judge(profile.isKnown() ? profile.capacity() : capacity, isStalled(lag), isSilent, toleranceMillis);
         member.setHangs(lag.hangs());
-        member.setSlow(1_000 / lag.capacity() > SLOW * 1_000 / capacity + ConsumerProfile.CLOCK_MILLIS);
+        member.setSlow(1_000 / lag.capacity() > SLOW * 1_000 / capacity + AckPattern.CLOCK_MILLIS);
         if (lag.isStalled()) {
             profile.stalled(nowMillis);
         }

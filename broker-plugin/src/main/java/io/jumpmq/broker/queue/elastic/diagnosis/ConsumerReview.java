@@ -90,9 +90,10 @@ public final class ConsumerReview {
         List<ConsumerWarning> found = new ArrayList<>();
         Map<QueueConsumer, Integer> delivered = new HashMap<>();
         Map<QueueConsumer, String> batching = new HashMap<>();
-        boolean anyAcknowledgesEach =
-                members.present().stream().anyMatch(member -> member.profile().acknowledgesEachMessage());
-        if (members.present().stream().anyMatch(member -> member.profile().hasAcknowledged())) {
+        boolean anyAcknowledgesEach = members.present().stream()
+                .anyMatch(member -> member.profile().pattern().acknowledgesEachMessage());
+        if (members.present().stream()
+                .anyMatch(member -> member.profile().pattern().hasAcknowledged())) {
             lastAcknowledgedEach = anyAcknowledgesEach;
         }
         for (ElasticMember member : members.present()) {
@@ -105,8 +106,8 @@ public final class ConsumerReview {
                 found.add(new ConsumerWarning(Kind.SHARED_MEMBER_ID, member.id()));
             }
             // A member that has acknowledged nothing yet probably runs the same program as the others.
-            boolean acknowledgesEach = member.profile().hasAcknowledged()
-                    ? member.profile().acknowledgesEachMessage()
+            boolean acknowledgesEach = member.profile().pattern().hasAcknowledged()
+                    ? member.profile().pattern().acknowledgesEachMessage()
                     : anyAcknowledgesEach;
             if (!acknowledgesEach && mayAwaitBatch(active)) {
                 batching.put(active, member.id());
@@ -136,7 +137,7 @@ public final class ConsumerReview {
     private boolean rulesOutBatches(QueueEntry entry) {
         ElasticMember holder = ElasticMember.of(entry.consumer());
         return holder != null
-                && (holder.profile().hasAcknowledged()
+                && (holder.profile().pattern().hasAcknowledged()
                         ? ElasticMember.isPassed(entry)
                         : lastAcknowledgedEach && entry.redelivered());
     }

@@ -6,6 +6,8 @@ import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
 import io.jumpmq.broker.queue.elastic.lines.Buckets;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
+import io.jumpmq.broker.queue.window.AckPattern;
+import io.jumpmq.broker.queue.window.DeliveryWindow;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -31,10 +33,18 @@ public final class ConsumerWindows {
         settings = next;
     }
 
+    /**
+     * Limits a member's consumer if its buffer would otherwise keep tenants from their turns, or keys from other consumers, or if
+     * it has stated its concurrency. To be called after each change of the window, the settings or the prefetch limit.
+     */
     void apply(ElasticMember member) {
         DeliveryWindow window = member.window();
-        if (window != null) {
-            window.apply(settings);
+        QueueConsumer consumer = member.active();
+        if (window != null && consumer != null) {
+            boolean applies = consumer.options().concurrency() > 0
+                    || settings.tenants() != null
+                    || (settings.balance().movesByLag() && consumer.hasNoPrefetchLimit());
+            consumer.setDeliveryWindow(applies ? window.size() : QueueConsumer.NO_WINDOW);
         }
     }
 
@@ -42,7 +52,7 @@ public final class ConsumerWindows {
     public void delivered(QueueEntry entry, long nowMillis) {
         ElasticMember member = ElasticMember.holding(entry);
         if (member != null && member.unsettled() == 1) {
-            member.profile().wokeUp(nowMillis);
+            member.profile().pattern().wokeUp(nowMillis);
         }
         planReview(entry.consumer(), nowMillis);
     }
@@ -54,10 +64,11 @@ public final class ConsumerWindows {
         if (member != null) {
             ConsumerProfile profile = member.profile();
             BucketDemand demand = buckets.get(entry.bucket()).demand();
-            profile.acknowledged(
-                    Objects.requireNonNull(member.active()), entry.deliveryNumber(), demand, latencyMillis, nowMillis);
-            Objects.requireNonNull(member.window()).acknowledged(entry.depth(), latencyMillis);
-            usualConcurrency = profile.concurrency();
+            QueueConsumer consumer = Objects.requireNonNull(member.active());
+            profile.acknowledged(consumer, entry.deliveryNumber(), demand, latencyMillis, nowMillis);
+            Objects.requireNonNull(member.window())
+                    .acknowledged(entry.depth(), consumer.delivered(), consumer.unacknowledged(), latencyMillis);
+            usualConcurrency = profile.pattern().concurrency();
             charge(entry, profile, profile.costMillis(latencyMillis));
         } else if (entry.fetched()) {
             buckets.turns().took(entry.tenant(), latencyMillis);
@@ -82,7 +93,7 @@ public final class ConsumerWindows {
 
     void planReview(@Nullable QueueConsumer consumer, long nowMillis) {
         if (consumer != null && consumer.hasDeliveryWindow() && consumer.unacknowledged() > 0) {
-            reviewMillis = Math.min(reviewMillis, nowMillis + ConsumerProfile.SILENT_MILLIS);
+            reviewMillis = Math.min(reviewMillis, nowMillis + AckPattern.SILENT_MILLIS);
         }
     }
 
@@ -96,7 +107,8 @@ public final class ConsumerWindows {
         boolean isAnyResponsive = members.stream().anyMatch(member -> isResponsive(member, nowMillis));
         for (ElasticMember member : members) {
             DeliveryWindow window = member.window();
-            if (window != null && window.widenIfSilent(leastDeliveries(member, isAnyResponsive), nowMillis)) {
+            if (window != null
+                    && window.widenIfSilent(member.unsettled(), leastDeliveries(member, isAnyResponsive), nowMillis)) {
                 resume.accept(Objects.requireNonNull(member.active()));
             }
             planReview(member.active(), nowMillis);
@@ -105,7 +117,7 @@ public final class ConsumerWindows {
 
     private static boolean isResponsive(ElasticMember member, long nowMillis) {
         return member.active() != null
-                && (member.unsettled() == 0 || !member.profile().isSilent(nowMillis));
+                && (member.unsettled() == 0 || !member.profile().pattern().isSilent(nowMillis));
     }
 
     /**
@@ -116,7 +128,7 @@ public final class ConsumerWindows {
      * before the balancer takes it for stalled.
      */
     private int leastDeliveries(ElasticMember member, boolean isAnotherResponsive) {
-        boolean isNew = !member.profile().hasAcknowledged();
+        boolean isNew = !member.profile().pattern().hasAcknowledged();
         boolean holdsBack = settings.tenants() != null || (isAnotherResponsive && !isNew);
         return Math.max(isNew ? (int) Math.ceil(usualConcurrency) : 0, holdsBack ? 0 : 2 * member.unsettled());
     }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.elastic.lines.BucketEntry;
 import io.jumpmq.broker.queue.elastic.turns.Owner;
 import io.jumpmq.broker.queue.elastic.turns.Turns;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.window.DeliveryWindow;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ public final class ElasticMember extends Owner {
     /** Whether the consumer of an unsettled delivery has acknowledged a later one. Always false in a plain queue. */
     public static boolean isPassed(QueueEntry entry) {
         ElasticMember member = holding(entry);
-        return member != null && member.profile.hasPassed(((BucketEntry) entry).deliveryNumber());
+        return member != null && member.profile.pattern().hasPassed(((BucketEntry) entry).deliveryNumber());
     }
 
     public String id() {
@@ -63,7 +64,9 @@ public final class ElasticMember extends Owner {
         if (first != active()) {
             profile = new ConsumerProfile();
             failures = new FailureStreak();
-            window = first == null ? null : new DeliveryWindow(first, profile);
+            window = first == null
+                    ? null
+                    : new DeliveryWindow(profile.pattern(), first.options().concurrency());
             setActive(first);
         }
     }
@@ -133,6 +136,6 @@ public final class ElasticMember extends Owner {
     @Override
     protected int buffered() {
         QueueConsumer active = active();
-        return active == null ? 0 : profile.buffered(active);
+        return active == null ? 0 : profile.pattern().buffered(active.delivered(), active.unacknowledged());
     }
 }

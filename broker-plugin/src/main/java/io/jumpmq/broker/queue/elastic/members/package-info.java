@@ -1,8 +1,8 @@
 /**
  * An elastic queue's consumers: their members, the buckets that those own, and how each consumer works.
  *
- * <p>The {@link Roster} assigns buckets to members. A {@link ConsumerProfile} measures each consumer, and a
- * {@link DeliveryWindow} limits that consumer's unsettled deliveries.
+ * <p>The {@link Roster} assigns buckets to members. A {@link ConsumerProfile} measures each consumer, and
+ * {@link ConsumerWindows} limits that consumer's unsettled deliveries.
  */
 @NullMarked
 package io.jumpmq.broker.queue.elastic.members;

@@ -1,4 +1,4 @@
-package io.jumpmq.broker.queue.elastic.members;
+package io.jumpmq.broker.queue.window;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,10 +1,7 @@
-package io.jumpmq.broker.queue.elastic.members;
-
-import io.jumpmq.broker.queue.consumer.QueueConsumer;
-import io.jumpmq.broker.queue.settings.ElasticSettings;
+package io.jumpmq.broker.queue.window;
 
 /**
- * Limits the unsettled deliveries of one consumer to about as many as it needs to stay busy. No tenant can overtake the
+ * Limits the unsettled deliveries of one consumer, or of one channel, to about as many as it needs to stay busy. No tenant can overtake the
  * messages in a consumer's prefetch buffer, no other consumer can take them over, and many clients set no prefetch limit.
  *
  * <p>The window grows while deliveries are acknowledged about as fast as they can be, and shrinks while they are late. It is
@@ -12,7 +9,7 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
  * process together. Deliveries are also late if the work has become slower. That shows in latencies that do not depend on
  * the <i>depth</i>, which is the number of the consumer's unsettled deliveries at the time of a delivery.
  */
-final class DeliveryWindow {
+public final class DeliveryWindow {
     private static final int FIRST = 16;
     private static final int MIN = 2;
 
@@ -28,8 +25,7 @@ final class DeliveryWindow {
     /** The largest step by which a silent consumer's window grows. */
     private static final int MAX_STEP = 64;
 
-    private final QueueConsumer consumer;
-    private final ConsumerProfile profile;
+    private final AckPattern pattern;
 
     /** The consumer's {@code x-concurrency}; 0 if it has none. */
     private final int stated;
@@ -44,26 +40,18 @@ final class DeliveryWindow {
     private long runMillis;
     private int runDepth;
 
-    DeliveryWindow(QueueConsumer consumer, ConsumerProfile profile) {
-        this.consumer = consumer;
-        this.profile = profile;
-        this.stated = consumer.options().concurrency();
+    public DeliveryWindow(AckPattern pattern, int stated) {
+        this.pattern = pattern;
+        this.stated = stated;
         this.size = stated > 0 ? stated : FIRST;
     }
 
-    /**
-     * Limits the consumer if its buffer would otherwise keep tenants from their turns, or keys from other consumers, or if
-     * it has stated its concurrency. To be called after each change of the window, the settings or the prefetch limit.
-     */
-    void apply(ElasticSettings settings) {
-        boolean applies = stated > 0
-                || settings.tenants() != null
-                || (settings.balance().movesByLag() && consumer.hasNoPrefetchLimit());
-        consumer.setDeliveryWindow(applies ? (int) size : QueueConsumer.NO_WINDOW);
+    public int size() {
+        return (int) size;
     }
 
-    /** Follows an acknowledgement that the profile has counted. Its delivery is still among the unsettled ones. */
-    void acknowledged(int depth, long latencyMillis) {
+    /** Follows an acknowledgement that the pattern has counted, with the same {@code delivered} and {@code unsettled}. */
+    public void acknowledged(int depth, int delivered, int unsettled, long latencyMillis) {
         shortestMillis = Math.min(shortestMillis, latencyMillis);
         step = MIN;
         nextStepMillis = Long.MIN_VALUE;
@@ -72,21 +60,22 @@ final class DeliveryWindow {
         long toleratedMillis = TOLERATED_MILLIS + 2 * shortestMillis;
         if (latencyMillis > toleratedMillis) {
             size -= 0.5;
-            if (hasWorkSlowed(isSteady, size <= Math.max(least, 2 * profile.overlap()), depth)) {
+            int passed = unsettled - pattern.buffered(delivered, unsettled);
+            if (hasWorkSlowed(isSteady, size <= Math.max(least, 2 * pattern.overlap()), depth, passed)) {
                 shortestMillis = latencyMillis * 3 / 4;
             }
-        } else if (2 * consumer.unacknowledged() >= size) {
+        } else if (2 * unsettled >= size) {
             double toleratedDepth = (double) depth * toleratedMillis / Math.max(1, latencyMillis);
             boolean isPrompt = latencyMillis <= (1 + SIMILAR) * shortestMillis;
             size = isPrompt ? size + PROMPT_GROWTH : Math.max(size, Math.min(size + 1, toleratedDepth));
         }
-        size = Math.max(size, Math.max(least, 2 * profile.concurrency()));
+        size = Math.max(size, Math.max(least, 2 * pattern.concurrency()));
     }
 
     /** A consumer with one thread has steady latencies only at a steady depth, and acknowledges in order. */
-    private boolean hasWorkSlowed(boolean isSteady, boolean isSmallest, int depth) {
+    private boolean hasWorkSlowed(boolean isSteady, boolean isSmallest, int depth, int passed) {
         if (isSmallest) {
-            return isSteady || consumer.unacknowledged() - profile.buffered(consumer) > 1;
+            return isSteady || passed > 1;
         }
         return isSteady && 3 * depth <= 2 * runDepth;
     }
@@ -98,8 +87,8 @@ final class DeliveryWindow {
             runMillis = latencyMillis;
             runDepth = depth;
         }
-        runLength = Math.min(ConsumerProfile.OBSERVATIONS, runLength + (profile.isInBatch() ? 0 : 1));
-        return runLength == ConsumerProfile.OBSERVATIONS;
+        runLength = Math.min(AckPattern.OBSERVATIONS, runLength + (pattern.isInBatch() ? 0 : 1));
+        return runLength == AckPattern.OBSERVATIONS;
     }
 
     /**
@@ -110,9 +99,8 @@ final class DeliveryWindow {
      *
      * @param least how many deliveries it gets without such a wait
      */
-    boolean widenIfSilent(int least, long nowMillis) {
-        int unsettled = consumer.unacknowledged();
-        if (stated > 0 || unsettled < (int) size || !profile.isSilent(nowMillis)) {
+    public boolean widenIfSilent(int unsettled, int least, long nowMillis) {
+        if (stated > 0 || unsettled < (int) size || !pattern.isSilent(nowMillis)) {
             return false;
         } else if (least > unsettled) {
             size = least;
@@ -121,7 +109,7 @@ final class DeliveryWindow {
             return false;
         }
         size = unsettled + step;
-        nextStepMillis = nowMillis + step * ConsumerProfile.SILENT_MILLIS;
+        nextStepMillis = nowMillis + step * AckPattern.SILENT_MILLIS;
         step = Math.min(MAX_STEP, 2 * step);
         return true;
     }
