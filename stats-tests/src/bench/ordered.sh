@@ -1,5 +1,5 @@
 #!/bin/bash
-# Ordered rings: the pause of a weight change, and the brokers' CPU per message. For Linux.
+# Ordered rings: the brokers' CPU per message, the pause of a weight change, and the delays of keys under a backlog. For Linux.
 #
 #   [NODES=1|3] [ROUNDS=5] [DURATION=2] ordered.sh
 #
@@ -14,7 +14,12 @@ case ${NODES:-1} in
     *) echo "NODES must be 1 or 3" >&2 && exit 2 ;;
 esac
 mapfile -t pids < <(cat "$folder"/n*.pid)
-java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
-    -XX:TieredStopAtLevel=1 -cp "$root/broker-plugin/target/jumpmq.jar" \
-    "$root/stats-tests/src/bench/java/io/jumpmq/bench/OrderedRings.java" \
-    "$(uri "$node")" "$type" "${ROUNDS:-5}" "${DURATION:-2}" "${pids[@]}"
+measure() {
+    local class=$1
+    shift
+    java -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
+        -XX:TieredStopAtLevel=1 -cp "$root/broker-plugin/target/jumpmq.jar" \
+        "$root/stats-tests/src/bench/java/io/jumpmq/bench/$class.java" "$(uri "$node")" "$type" "${ROUNDS:-5}" "$@"
+}
+measure OrderedRings "${DURATION:-2}" "${pids[@]}"
+measure MovedKeys

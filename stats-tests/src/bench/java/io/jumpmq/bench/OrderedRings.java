@@ -43,7 +43,7 @@ public final class OrderedRings {
         this.exchange = exchange;
         publishing = connection.createChannel();
         publishing.confirmSelect();
-        publishing.exchangeDeclare(exchange, "x-consistent-hash", true, false, Map.of("x-ordered", ordered));
+        publishing.exchangeDeclare(exchange, "x-consistent-hash", true, false, ordered ? Map.of() : Map.of("x-ordered", false));
         for (int i = 0; i < QUEUES; i++) {
             Channel channel = connection.createChannel();
             channel.queueDeclare(
@@ -106,8 +106,8 @@ public final class OrderedRings {
                 ratios.add(plainFirst ? second / first : first / second);
             }
         }
-        print("CPU per message without x-ordered, microseconds", micros);
-        print("CPU per message with x-ordered, ratio", ratios);
+        print("CPU per message with x-ordered=false, microseconds", micros);
+        print("CPU per message by default, ratio", ratios);
     }
 
     private double cpuMicros(List<ProcessHandle> brokers, int seconds) throws Exception {
