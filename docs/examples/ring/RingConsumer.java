@@ -16,15 +16,17 @@ public class RingConsumer {
     }
 
     static void join(Channel channel, String queue) throws Exception {
-        channel.exchangeDeclare("payments", "x-consistent-hash", true, false, Map.of("x-ordered", true, "x-ordered-timeout", 0));
-        channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+        channel.exchangeDeclare("payments", "x-consistent-hash", true);
+        channel.queueDeclare(
+                queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
         channel.queueBind(queue, "payments", "100"); // The binding key is the weight.
     }
 
     static void consume(Channel channel, String queue) throws Exception {
         BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
         channel.basicQos(20);
-        channel.basicConsume(queue, /* autoAck= */ false, (tag, delivery) -> deliveries.add(delivery), cancelled -> channel.abort());
+        channel.basicConsume(
+                queue, /* autoAck= */ false, (tag, delivery) -> deliveries.add(delivery), cancelled -> channel.abort());
         while (channel.isOpen()) {
             Delivery delivery = deliveries.poll(1, TimeUnit.SECONDS);
             if (delivery != null) {
@@ -46,13 +48,15 @@ public class RingConsumer {
             System.err.println("usage: RingConsumer.java QUEUE");
             System.exit(1);
         }
-        String[] uris = System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
+        String[] uris =
+                System.getenv().getOrDefault("AMQP_URI", "amqp://localhost").split(",");
         ConnectionFactory factory = new ConnectionFactory();
         if (uris[0].startsWith("amqps:")) {
             factory.useSslProtocol(SSLContext.getDefault());
             factory.enableHostnameVerification();
         }
-        factory.setAutomaticRecoveryEnabled(false); // The loop below reconnects, and also after a cancel or a failed handler.
+        factory.setAutomaticRecoveryEnabled(
+                false); // The loop below reconnects, and also after a cancel or a failed handler.
         factory.setChannelRpcTimeout(30_000);
         boolean hasJoined = false;
         for (int attempt = 0; ; attempt++) {
@@ -60,7 +64,8 @@ public class RingConsumer {
             // Closing the connection returns the unacknowledged messages to the queue, in their order.
             try (Connection connection = factory.newConnection(args[0] + " consumer")) {
                 Channel channel = connection.createChannel();
-                if (!hasJoined) { // Join only once, so that a reconnect does not bring back a queue that an operator has removed.
+                if (!hasJoined) { // Join only once, so that a reconnect does not bring back a queue that an operator
+                                  // has removed.
                     join(channel, args[0]);
                     hasJoined = true;
                 }

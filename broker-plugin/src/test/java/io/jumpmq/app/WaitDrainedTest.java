@@ -8,6 +8,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.management.Api;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -106,6 +107,10 @@ class WaitDrainedTest {
     @Test
     void aQueueThatKeepsSomeKeysIsDrainedAlthoughItHasNewerMessages() throws Exception {
         Api api = Api.of(BROKER);
+        // The count is an upper bound, which on an ordered ring includes the queue's records of the change.
+        channel.exchangeDelete("x");
+        channel.exchangeDeclare("x", "x-consistent-hash", false, false, Map.of("x-ordered", false));
+        channel.queueBind("old", "x", "1");
         publish(1);
         channel.queueBind("new", "x", "1");
         String marks = api.get("rings/%2F/x/history/2/marks").expect(200).text();

@@ -592,6 +592,8 @@ class RetirementTest extends SimulatedRing {
     @Test
     void aRetiredQueueReturnsToAnUnorderedRingWithoutAWaitAndWithAllItsTime() throws IOException {
         retireAutomatically();
+        command(new Command.SetPolicy(
+                VHOST, Policy.of("unordered", RING, Policy.Target.EXCHANGES, 0, Map.of("ordered", false), false)));
         publish(KEYS);
         bind("a");
         assertThat(node.vhost().ringWaits().all()).isEmpty();

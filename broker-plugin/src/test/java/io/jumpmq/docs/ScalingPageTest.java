@@ -27,8 +27,7 @@ class ScalingPageTest {
     private static final int ROUNDS = 3;
 
     private static void declare(Channel channel) throws Exception {
-        channel.exchangeDeclare(
-                "events", "x-consistent-hash", true, false, Map.of("hash-header", "account", "x-ordered", true));
+        channel.exchangeDeclare("events", "x-consistent-hash", true, false, Map.of("hash-header", "account"));
         for (int i = 0; i < 4; i++) {
             channel.queueDeclare(
                     "events-" + i, true, false, false, Map.of("x-queue-type", "elastic", "x-tenant-header", "account"));

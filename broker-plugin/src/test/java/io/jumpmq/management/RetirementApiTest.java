@@ -50,6 +50,7 @@ class RetirementApiTest {
         channel.basicPublish("x", "key", PROPERTIES, new byte[] {7});
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
         channel.queueBind("new", "x", "1");
+        await().until(() -> api.get("rings/%2F/x").json().path("waits").isEmpty());
     }
 
     @AfterEach

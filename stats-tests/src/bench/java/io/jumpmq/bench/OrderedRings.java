@@ -43,7 +43,8 @@ public final class OrderedRings {
         this.exchange = exchange;
         publishing = connection.createChannel();
         publishing.confirmSelect();
-        publishing.exchangeDeclare(exchange, "x-consistent-hash", true, false, ordered ? Map.of() : Map.of("x-ordered", false));
+        publishing.exchangeDeclare(
+                exchange, "x-consistent-hash", true, false, ordered ? Map.of() : Map.of("x-ordered", false));
         for (int i = 0; i < QUEUES; i++) {
             Channel channel = connection.createChannel();
             channel.queueDeclare(

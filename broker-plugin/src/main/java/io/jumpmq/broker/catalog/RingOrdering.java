@@ -19,7 +19,7 @@ public record RingOrdering(boolean isRequested, OptionalLong explicitTimeoutMill
     /** Null if the ring is not ordered. */
     static @Nullable RingOrdering of(FieldTable arguments, EffectivePolicy policy) {
         Object ordered = RingSettings.setting(RingSettings.ORDERED, arguments, policy);
-        if (!Boolean.TRUE.equals(ordered)) {
+        if (Boolean.FALSE.equals(ordered)) {
             return null;
         }
         return new RingOrdering(

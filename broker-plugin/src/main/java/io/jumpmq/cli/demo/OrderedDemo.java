@@ -5,20 +5,18 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
  * {@code jumpmq demo ordered}: changes a ring twice while its queues have a backlog, and counts the messages that are
- * processed out of key order. It does so once without {@code x-ordered} and once with it.
+ * processed out of key order. It does so on a ring with {@code x-ordered=false}, and on one without arguments.
  */
 final class OrderedDemo {
     private static final int KEYS = 300;
@@ -29,50 +27,54 @@ final class OrderedDemo {
 
     private final Channel channel;
     private final String exchange = "jumpmq-demo-" + UUID.randomUUID();
-    private final CountDownLatch unprocessed = new CountDownLatch(MESSAGES);
-    private int published;
 
-    // Written by the channel's consumers, which the client calls one at a time.
+    /** The deliveries of all queues, in the order of their arrival. */
+    private final BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
+
     private final int[] newestByKey = new int[KEYS];
+    private int published;
     private int overtaken;
 
-    private OrderedDemo(Connection connection, boolean ordered) throws IOException {
+    private OrderedDemo(Connection connection, Map<String, Object> arguments) throws IOException {
         channel = connection.createChannel();
         channel.confirmSelect();
         channel.basicQos(PREFETCH);
-        channel.exchangeDeclare(exchange, "x-consistent-hash", false, true, Map.of("x-ordered", ordered));
+        channel.exchangeDeclare(exchange, "x-consistent-hash", false, true, arguments);
     }
 
-    /** The demo succeeds if the ordered ring kept every key in order. */
+    /** The demo succeeds if the ring without arguments kept every key in order. */
     static Finding run(Connection connection, Consumer<String> say)
             throws IOException, InterruptedException, TimeoutException {
-        say.accept("\nx-ordered: under a backlog, a queue joins and another one's weight doubles\n");
-        String line = "  %-18s %,5d of %,d messages out of key order%n";
-        int before = new OrderedDemo(connection, false).countOvertaken();
-        say.accept(String.format(Locale.ROOT, line, "without x-ordered", before, MESSAGES));
-        int after = new OrderedDemo(connection, true).countOvertaken();
-        say.accept(String.format(Locale.ROOT, line, "with x-ordered", after, MESSAGES));
+        say.accept("\nOrder on a ring: under a backlog, a queue joins and another one's weight doubles\n");
+        String line = "  %-34s %,5d of %,d messages out of key order%n";
+        int before = new OrderedDemo(connection, Map.of("x-ordered", false)).countOvertaken();
+        say.accept(String.format(Locale.ROOT, line, "x-ordered=false, as in RabbitMQ", before, MESSAGES));
+        int after = new OrderedDemo(connection, Map.of()).countOvertaken();
+        say.accept(String.format(Locale.ROOT, line, "by default", after, MESSAGES));
         return new Finding(
                 after == 0,
-                "The ordered ring kept every key in order.",
+                "The ring kept every key in order.",
                 Map.of(
                         "ordered",
                         Map.of("messages", MESSAGES, "out_of_order_before", before, "out_of_order_after", after)));
     }
 
     private int countOvertaken() throws IOException, InterruptedException, TimeoutException {
-        List<String> queues = new ArrayList<>(List.of(addQueue(), addQueue(), addQueue()));
+        String first = addQueue();
+        addQueue();
+        addQueue();
         publish();
-        queues.add(addQueue());
+        addQueue();
         publish();
-        channel.queueBind(queues.get(0), exchange, "2");
+        channel.queueBind(first, exchange, "2");
         publish();
-        Collections.reverse(queues); // Start the new queue's consumer first, as it has no older backlog.
-        for (String queue : queues) {
-            channel.basicConsume(queue, false, (tag, delivery) -> process(delivery), tag -> {});
-        }
-        if (!unprocessed.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new TimeoutException();
+        // The consumers have acknowledged nothing so far, so every queue has a backlog.
+        for (int i = 0; i < MESSAGES; i++) {
+            Delivery delivery = deliveries.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            if (delivery == null) {
+                throw new TimeoutException();
+            }
+            process(delivery);
         }
         channel.exchangeDelete(exchange);
         channel.close();
@@ -81,6 +83,7 @@ final class OrderedDemo {
 
     private String addQueue() throws IOException {
         String queue = channel.queueDeclare().getQueue();
+        channel.basicConsume(queue, false, (tag, delivery) -> deliveries.add(delivery), tag -> {});
         channel.queueBind(queue, exchange, "1");
         return queue;
     }
@@ -104,6 +107,5 @@ final class OrderedDemo {
             newestByKey[number % KEYS] = number;
         }
         channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
-        unprocessed.countDown();
     }
 }

@@ -76,6 +76,60 @@ class RingOrderingTest {
     }
 
     @Test
+    void aRingIsOrderedUnlessASettingSaysOtherwise() {
+        ExchangeRecord ring = declare(Map.of());
+        assertThat(ring.ordering()).isEqualTo(RingOrdering.DEFAULT);
+
+        catalog.run(policy(Map.of("ordered-timeout", 5), false));
+        assertThat(ring.ordering()).isEqualTo(new RingOrdering(false, OptionalLong.of(5)));
+        assertThat(IgnoredSettings.of(ring)).isEmpty();
+
+        catalog.run(policy(Map.of("ordered", false), false));
+        assertThat(ring.ordering()).isNull();
+    }
+
+    @Test
+    void inAClusterTheDefaultBeginsOnceAllNodesAreUpgraded() {
+        foundClusterAndAdmit(ClusterRecord.OLDEST_PEER);
+        ExchangeRecord ring = declare(Map.of());
+        swapKeys(1);
+        assertThat(ring.ordering()).isNull();
+        assertThat(catalog.vhost().ringWaits().all()).isEmpty();
+        long routingVersion = catalog.catalog.routingVersion();
+
+        admitSecondNode(ClusterRecord.CATALOG_VERSION);
+
+        assertThat(catalog.catalog.routingVersion())
+                .as("publishers drop their unordered routes")
+                .isGreaterThan(routingVersion);
+        catalog.run(giveAllKeysTo("a", "b"));
+        assertThat(catalog.vhost().ringWaits().all())
+                .extracting(RingWait::queue)
+                .containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "x-other,   x-other,                  false",
+        "x-ordered, x-other,                  true",
+        "x-other,   x-single-active-consumer, true",
+        "x-other,   x-elastic,                true"
+    })
+    void theRingOrTheQueueAsksForOrder(String ofRing, String ofQueue, boolean isRequested) {
+        declare(Map.of(ofRing, true));
+        QueueRecord queue = catalog.queue("a", Map.of(ofQueue, true));
+        catalog.queue("b", Map.of());
+
+        catalog.run(giveAllKeysTo("a", "b"));
+        assertThat(catalog.vhost().hasOrderedKeys(queue)).isEqualTo(isRequested);
+
+        catalog.run(giveAllKeysTo("b", "a"));
+        assertThat(catalog.vhost().hasOrderedKeys(queue))
+                .as("while the ring waits for it")
+                .isEqualTo(isRequested);
+    }
+
+    @Test
     void anOverriddenPolicyAndATimeoutWithoutOrderAreReported() {
         ExchangeRecord ring = declare(Map.of("x-ordered", false, "x-ordered-timeout", 5));
 

@@ -132,8 +132,8 @@ class RingTopologyTest {
 
     @Test
     void onlyAnOrderedRingKeepsAnUnboundQueue() {
-        exchange("ordered", RING, Map.of("x-ordered", true));
-        exchange("plain", RING, Map.of());
+        exchange("ordered", RING, Map.of());
+        exchange("plain", RING, Map.of("x-ordered", false));
         for (String ring : List.of("ordered", "plain")) {
             bindQueue(ring, "leaving");
             bindQueue(ring, "staying");

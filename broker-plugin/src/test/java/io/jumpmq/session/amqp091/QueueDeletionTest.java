@@ -44,6 +44,9 @@ class QueueDeletionTest {
         deleter.play("> 1 " + request);
         commit();
         deleter.play("< 1 " + request.split(" ", 2)[0] + "-ok");
+        while (!log.waiting().isEmpty()) {
+            commit(); // After a change of a ring, its queues end their waits.
+        }
     }
 
     private int ready(String queue) {

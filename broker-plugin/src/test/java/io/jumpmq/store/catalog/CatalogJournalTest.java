@@ -202,6 +202,9 @@ class CatalogJournalTest {
         SimulatedDisk disk = new SimulatedDisk();
         Subject first = new Subject(disk);
         fill(first);
+        // The recovery deletes both queues in one change, which would begin other waits than the two below.
+        first.run(new Command.SetPolicy(
+                V, Policy.of("unordered", "^ch$", Policy.Target.EXCHANGES, 0, Map.of("ordered", false), false)));
         first.queue("t1", false);
         first.bind("t1", 4);
         first.queue("d9", true);

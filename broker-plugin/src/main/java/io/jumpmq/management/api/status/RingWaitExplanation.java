@@ -6,7 +6,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import java.util.Optional;
 
-/** A queue that has gained keys of an ordered ring, and holds its messages until the awaited queue has settled older ones. */
+/** A queue that has gained keys of a ring, and holds their messages until the awaited queue has settled older ones. */
 record RingWaitExplanation(String exchange, String awaited) implements Explanation {
     /** The queue's oldest wait; empty while no message is ready. */
     static Optional<RingWaitExplanation> of(VirtualHost vhost, QueueRecord queue, QueueLeader leader) {
@@ -23,8 +23,8 @@ record RingWaitExplanation(String exchange, String awaited) implements Explanati
 
     @Override
     public String summary() {
-        return "The queue has gained keys of the ordered ring '" + exchange
-                + "'. It holds its new messages until the queue '" + awaited + "' has settled its older ones.";
+        return "The queue has gained keys of the ring '" + exchange + "'. Their new messages wait until the queue '"
+                + awaited + "' has settled their older ones.";
     }
 
     @Override
