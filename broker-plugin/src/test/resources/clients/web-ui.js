@@ -946,7 +946,7 @@ const scenarios = {
       pattern: '^short', 'apply-to': 'queues', priority: 3, definition: {'max-length': 10, overflow: 'reject-publish'},
     });
     await page.getByRole('table', {name: 'Policies', exact: true}).getByText('reject-publish').waitFor();
-    await page.getByRole('button', {name: 'Edit short'}).click();
+    await page.getByRole('button', {name: 'Edit policy short'}).click();
     form = page.getByRole('region', {name: 'Edit policy short'});
     assert.strictEqual(await form.getByLabel('Applies to').inputValue(), 'queues');
     assert.strictEqual(await form.getByLabel('Priority').inputValue(), '3');

@@ -31,6 +31,9 @@ export function may(vhost, name, ...operations) {
     return access.vhosts.some(one => isMeant(one) && operations.every(operation => allows(one[operation], name)));
 }
 
+/** Whether the user may change a destination's weight on a ring. */
+export const mayWeigh = (vhost, exchange, destination) => may(vhost, exchange, "read") && may(vhost, destination, "write");
+
 /** Whether the user may change the policies and shovels of a virtual host. */
 export const mayManage = vhost => hasTag("administrator") || (hasTag("policymaker") && may(vhost, null));
 

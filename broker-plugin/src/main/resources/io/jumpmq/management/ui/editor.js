@@ -10,7 +10,6 @@
 //   button    the text of the button that saves an edit; by default "Save"
 
 import { actionButton } from "./dialogs.js";
-import { h } from "./dom.js";
 import { sentence } from "./format.js";
 import { folded, form, group } from "./forms.js";
 import { difference, patched } from "./json.js";
@@ -80,15 +79,19 @@ export function editForm(view, kind, finished = () => {}) {
     return { element: form({ button: kind.button ?? "Save", fields: fields.element, submit }), show: values => (start && difference(start, fields.value())) || fill(values) };
 }
 
-/** The forms of a list as `element`, and `editButton(row)`, which opens a row's object in them. */
+/** The form that adds to a list as `element`, and `editButton(row)`, which opens a row's object in a form above it. */
 export function listEditor(view, kind) {
-    const host = h("div");
+    const element = addForm(view, kind);
+    let open;
+    const close = () => open?.remove();
     const edit = async row => {
-        const editor = editForm(view, kind, () => host.replaceChildren());
+        const editor = editForm(view, kind, close);
         editor.show(await existing(kind, row));
-        editor.element.querySelector(":scope > .actions").append(actionButton("Cancel", () => host.replaceChildren()));
-        host.replaceChildren(card(`Edit ${title(kind, row)}`, editor.element));
-        host.querySelector("input, select").focus();
+        editor.element.querySelector(":scope > .actions").append(actionButton("Cancel", close));
+        close();
+        element.open = false;
+        element.before((open = card(`Edit ${title(kind, row)}`, editor.element)));
+        open.querySelector("input, select").focus();
     };
-    return { element: h("div", null, host, addForm(view, kind)), editButton: row => actionButton("Edit", () => edit(row), { label: `Edit ${kind.name(row)}` }) };
+    return { element, editButton: row => actionButton("Edit", () => edit(row), { label: `Edit ${title(kind, row)}` }) };
 }

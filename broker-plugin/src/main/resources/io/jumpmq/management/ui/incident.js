@@ -1,16 +1,16 @@
 // What is wrong with a queue: a badge for lists, and the banners at the top of its page, with their advice.
 // A banner's button carries out the first step of that advice. If the broker cannot take that step, the banner has none.
 
+import { mayManage } from "./access.js";
 import { ApiError } from "./api.js";
 import { actionButton as button } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
 import { help, helpFor } from "./help.js";
 import { shownKey } from "./messages.js";
-import { notice } from "./notices.js";
 import { stateBadge } from "./outage.js";
 import { badge, banner, buttonRow, unbroken } from "./parts.js";
-import { pauseAfterAsking } from "./pause.js";
+import { pauseAfterAsking, resumeQueue } from "./pause.js";
 import { problemBanner } from "./remedies.js";
 import { href } from "./routes.js";
 import { problemBadge, problemName, queueProblem } from "./states.js";
@@ -130,7 +130,7 @@ export class Incident {
     #stuckKey({ total, oldest }, severity, client) {
         const outcome = lastOutcome(oldest);
         const isPaused = oldest.state === "paused";
-        const verb = !oldest.holder && { paused: "Resume", retrying: "Retry" }[oldest.state];
+        const verb = this.#view.may("read", "write") && !oldest.holder && { paused: "Resume", retrying: "Retry" }[oldest.state];
         return banner(
             severity,
             "stuck",
@@ -150,14 +150,14 @@ export class Incident {
     #firstStep(queue, verdict, tenants) {
         const isPaused = tenants.some(row => row.tenant === verdict.limited_tenant && row.held_by === "pause");
         const resumeTenant = isPaused && button("Resume the tenant", () => this.#tenants.resume(verdict.limited_tenant));
-        switch (verdict.kind) {
+        switch ((verdict.kind === "limited" || this.#view.may("read", "write")) && verdict.kind) {
             case "dropping":
             case "dead_lettering":
                 return button("Pause the queue…", () => pauseAfterAsking(this.#view, queue.vhost, queue.name));
             case "backing_off":
-                return button("Resume the queue", () => this.#resume(queue));
+                return button("Resume the queue", () => resumeQueue(this.#view, queue.vhost, queue.name));
             case "limited":
-                return verdict.late_message?.waits_for !== "order" && this.#view.has("administrator", "policymaker") && link("Change its policy", "policies");
+                return verdict.late_message?.waits_for !== "order" && mayManage(queue.vhost) && link("Change its policy", "policies");
             case "behind":
                 return verdict.late_message?.waits_for === "tenant" && resumeTenant;
             case "keeps_up":
@@ -167,11 +167,5 @@ export class Incident {
             default:
                 return false;
         }
-    }
-
-    async #resume(queue) {
-        await this.#view.send("PUT", ["queues", queue.vhost, queue.name, "resume"], {});
-        notice("The queue is resumed.");
-        await this.#view.refresh();
     }
 }

@@ -36,7 +36,7 @@ export function memberWeightForm(view, path, weights) {
             if (await confirm({ title: "Change this weight?", told: effect(preview), button: "Apply" })) {
                 await view.send("PUT", [...path, "weights"], { body });
                 isTyped = false;
-                notice(`Weight of ${member.value} changed.`);
+                notice(`Weight of ${member.value} changed.${preview.unknown_members.length > 0 ? " No member has this id now." : ""}`);
                 await view.refresh();
             }
         },

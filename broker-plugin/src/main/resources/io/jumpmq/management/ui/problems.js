@@ -77,10 +77,12 @@ function recentCard(view, recent) {
 /** Fetches the problems, shows them in `host`, and returns them. If the request fails, the old list goes, since it may be wrong by now. */
 export async function showProblems(view, host) {
     try {
-        const list = await view.get(["problems"], { recent: true });
+        const all = await view.get(["problems"], { recent: true });
+        const isChosen = row => view.vhost === "" || [null, view.vhost].includes(row.vhost);
+        const list = { ...all, problems: all.problems.filter(isChosen), recent: all.recent.filter(isChosen) };
         patch(
             host,
-            list.problems.length === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list),
+            list.problems.length + list.omitted === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list),
             list.recent.length > 0 && recentCard(view, list.recent),
         );
         return list.problems;

@@ -4,11 +4,12 @@ import { argumentsEditor } from "./arguments.js";
 import { confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { form } from "./forms.js";
+import { toJson } from "./json.js";
 import { changeableArguments } from "./keys.js";
 import { notice } from "./notices.js";
 import { table, warning } from "./parts.js";
 
-const shown = value => (value === null ? "none" : h("code", null, JSON.stringify(value)));
+const shown = value => (value === null ? "none" : h("code", null, toJson(value)));
 
 const COLUMNS = [
     { title: "Name", cell: row => h("code", null, row.name) },
@@ -18,7 +19,7 @@ const COLUMNS = [
 
 /** The arguments that differ from the earlier ones, with null for those that are gone. */
 function difference(before, after) {
-    const names = Object.keys({ ...before, ...after }).filter(name => JSON.stringify(before[name]) !== JSON.stringify(after[name]));
+    const names = Object.keys({ ...before, ...after }).filter(name => toJson(before[name]) !== toJson(after[name]));
     return Object.fromEntries(names.map(name => [name, after[name] ?? null]));
 }
 
@@ -55,7 +56,7 @@ export function changeForm(view, vhost, name) {
         if (preview) {
             const result = await view.send("PATCH", path, { body: { arguments: changed, confirm: preview.losses.length > 0 } });
             fill(result.arguments);
-            notice(`Queue ${name} changed.`);
+            notice(`Queue ${name} ${result.changes.length > 0 ? "changed" : "already had these arguments"}.`);
             await view.refresh();
         }
     };

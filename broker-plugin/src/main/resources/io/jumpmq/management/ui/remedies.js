@@ -6,10 +6,11 @@ import { field, textInput } from "./forms.js";
 import { helpFor } from "./help.js";
 import { notice } from "./notices.js";
 import { banner, buttonRow } from "./parts.js";
-import { pauseAfterAsking } from "./pause.js";
+import { pauseAfterAsking, resumeQueue } from "./pause.js";
 import { confirmRingChange, outcomeOf, previewWeights, setWeights } from "./ring-forecast.js";
 import { retire } from "./ring-retirements.js";
 import { KeyActions } from "./stuck-actions.js";
+import { resumeTenant } from "./tenants.js";
 
 const queuePath = row => ["queues", row.vhost, row.name];
 
@@ -73,11 +74,9 @@ export function remedy(view, row) {
             return actionButton("Pause the queue…", () => pauseAfterAsking(view, row.vhost, row.name));
         case "backing_off":
         case "paused":
-            return actionButton("Resume the queue", () => send(view, "PUT", [...queuePath(row), "resume"], undefined, "The queue is resumed."));
-        case "tenant_paused": {
-            const path = [...queuePath(row), "tenants", "resume"];
-            return hasTenant && actionButton("Resume the tenant", () => send(view, "POST", path, { tenant: row.tenant }, "The tenant is resumed."));
-        }
+            return actionButton("Resume the queue", () => resumeQueue(view, row.vhost, row.name));
+        case "tenant_paused":
+            return hasTenant && actionButton("Resume the tenant", () => resumeTenant(view, [...queuePath(row), "tenants"], row.tenant));
         case "shovel_stopped": {
             const path = ["shovels", "vhost", row.vhost, row.name, "restart"];
             return actionButton("Restart the shovel", () => send(view, "DELETE", path, undefined, "The shovel is restarting."));

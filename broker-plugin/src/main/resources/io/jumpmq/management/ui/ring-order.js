@@ -1,5 +1,6 @@
 // The waits of an ordered ring: those in progress, and those that gave up order.
 
+import { mayWeigh } from "./access.js";
 import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, counted, someOf } from "./format.js";
@@ -47,6 +48,6 @@ export function waitsCard(view, ring) {
         h("p", null, "The keys that moved to these queues wait until their older messages are settled."),
         shortTable({ caption: "Waits between queues", columns, rows: ring.waits }),
         ring.waits_omitted > 0 && h("p", { class: "muted" }, `And ${count(ring.waits_omitted)} more.`),
-        h("div", { class: "actions" }, actionButton("Release…", () => release(view, ring))),
+        ring.waits.every(wait => wait.queues.every(queue => mayWeigh(ring.vhost, ring.exchange, queue))) && h("div", { class: "actions" }, actionButton("Release…", () => release(view, ring))),
     );
 }

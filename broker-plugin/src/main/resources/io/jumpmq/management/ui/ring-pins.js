@@ -1,5 +1,6 @@
 // The weights of a ring that an operator has pinned.
 
+import { mayWeigh } from "./access.js";
 import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
@@ -23,7 +24,7 @@ export function pinsCard(view, ring) {
         { title: "Destination", cell: pin => pin.destination },
         { title: "Type", minor: true, cell: pin => pin.destination_type },
         { title: "Weight", numeric: true, cell: pin => count(pin.weight) },
-        { title: "Actions", cell: pin => actionButton("Unpin…", () => unpin(view, ring, pin)) },
+        { title: "Actions", cell: pin => mayWeigh(ring.vhost, ring.exchange, pin.destination) && actionButton("Unpin…", () => unpin(view, ring, pin)) },
     ];
     return (
         ring.pins.length > 0 &&

@@ -1,5 +1,6 @@
 // Retires a ring's queues with their backlogs, and shows the progress.
 
+import { may, mayWeigh } from "./access.js";
 import { actionButton, confirm, confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, counted } from "./format.js";
@@ -45,6 +46,7 @@ async function cancel(view, ring, queue) {
     };
     if ((await confirmHarm(question)) !== null) {
         await view.send("DELETE", [...pathOf(ring), queue]);
+        notice(`${queue} is no longer retiring.`);
         await view.refresh();
     }
 }
@@ -76,7 +78,8 @@ export function retirementsCard(view, ring) {
     const defersExpiry = row => row.expiry_deferred || ring.abandoned?.some(one => one.queue === row.queue && one.expiry_deferred);
     const action = row => {
         const verb = row.isBound ? "Retire" : row.isStranded ? "Drain" : "Stop";
-        return button(verb, row.queue, () => (verb === "Stop" ? cancel(view, ring, row.queue) : retire(view, ring, row.queue, row.isBound)));
+        const isAllowed = verb === "Stop" ? mayWeigh(ring.vhost, ring.exchange, row.queue) : [ring.exchange, row.queue].every(name => may(ring.vhost, name, "read", "write"));
+        return isAllowed && button(verb, row.queue, () => (verb === "Stop" ? cancel(view, ring, row.queue) : retire(view, ring, row.queue, row.isBound)));
     };
     const columns = [
         { title: "Queue", cell: row => h("a", { href: href("queues", ring.vhost, row.queue) }, row.queue) },

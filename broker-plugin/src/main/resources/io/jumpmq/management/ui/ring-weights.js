@@ -1,6 +1,6 @@
 // The weights of a ring: changed by dragging or typing.
 
-import { may } from "./access.js";
+import { mayWeigh } from "./access.js";
 import { h, newId, patch } from "./dom.js";
 import { comparison, swatch } from "./charts.js";
 import { count, counted, percent } from "./format.js";
@@ -80,12 +80,8 @@ export class WeightEditor {
                 this.tbody,
             ),
             this.more,
-            this.#mayWeigh(null) && this.#additionForm(),
+            mayWeigh(...this.#path.slice(1), null) && this.#additionForm(),
         );
-    }
-
-    #mayWeigh(destination) {
-        return this.#view.may("read") && may(this.#path[1], destination, "write");
     }
 
     /** What the broker says now. */
@@ -231,7 +227,7 @@ export class WeightEditor {
                 { class: "weight", role: "cell" },
                 h("input", {
                     type: "range",
-                    disabled: !this.#mayWeigh(d.destination),
+                    disabled: !mayWeigh(...this.#path.slice(1), d.destination),
                     min: 0,
                     max: Math.min(HEAVIEST, Math.max(10, heaviest * 2)),
                     "aria-label": `Weight of ${d.destination}, by dragging`,
@@ -240,7 +236,7 @@ export class WeightEditor {
                 }),
                 h("input", {
                     type: "number",
-                    disabled: !this.#mayWeigh(d.destination),
+                    disabled: !mayWeigh(...this.#path.slice(1), d.destination),
                     min: 0,
                     max: HEAVIEST,
                     "aria-label": `Weight of ${d.destination}`,

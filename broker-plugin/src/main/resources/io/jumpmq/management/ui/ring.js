@@ -1,11 +1,12 @@
 // The ring of a consistent-hash exchange: who owns which share, what was observed, what a change would move.
 
+import { mayWeigh } from "./access.js";
 import { actionButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, counted, dateTime, decimal, percent, probability, sentence, someOf } from "./format.js";
 import { help } from "./help.js";
 import { ignoredNotes } from "./ignored.js";
-import { attempt, notice } from "./notices.js";
+import { notice } from "./notices.js";
 import { incomplete, ringsBanner } from "./outage.js";
 import { badge, card, facts, shortTable, table, unbroken, warning } from "./parts.js";
 import { problemBanner } from "./remedies.js";
@@ -56,6 +57,8 @@ const AGREEMENT = {
     unknown: ["change", "Some nodes did not respond."],
     different: ["bad", "Nodes that have applied the same changes have different rings: they send keys to different queues."],
 };
+// The broker sends this instead of a hot key whose messages the user may not read.
+const HIDDEN_KEY = "(hidden)";
 const WEIGHTS_HINT = "Change a weight to preview which keys would move.";
 const MAX_WARNINGS = 10;
 
@@ -65,7 +68,7 @@ export function ringsPage(view) {
     view.title("Rings", help("ring", "destination", "bucket", "ordered ring", "epoch", "digest"));
     view.add(banner, card("Consistent-hash exchanges", list));
     view.live(async () => {
-        const rings = await view.get(view.vhost === "" ? ["rings"] : ["rings", view.vhost]);
+        const rings = await view.get(["rings", ...view.scope]);
         patch(banner, ringsBanner(rings));
         patch(
             list,
@@ -205,15 +208,12 @@ export function ringPage(view) {
         { title: "Key", cell: key => unbroken(key.key, h("code", null, key.key)) },
         { title: "Share of messages", numeric: true, cell: key => percent(key.share) },
         { title: "Destination", cell: key => key.destination ?? "(unroutable)" },
-        {
-            title: "Actions",
-            cell: key => h("button", { type: "button", onclick: () => attempt(() => tester.locate(key.key)) }, "Locate"),
-        },
+        { title: "Actions", cell: key => key.key !== HIDDEN_KEY && actionButton("Locate", () => tester.locate(key.key)) },
     ];
 
     const historyColumns = [
         ...HISTORY_COLUMNS,
-        { title: "Actions", cell: change => actionButton("Revert…", () => revert(view, path, change), { label: `Revert to before epoch ${change.epoch}` }) },
+        { title: "Actions", cell: change => change.changes.every(one => mayWeigh(vhost, exchange, one.destination)) && actionButton("Revert…", () => revert(view, path, change), { label: `Revert to before epoch ${change.epoch}` }) },
     ];
 
     view.title(exchange, identity, h("a", { class: "button", href: exchangeHref(vhost, exchange) }, "View exchange"));
@@ -223,7 +223,7 @@ export function ringPage(view) {
             "div",
             { class: "ring-page" },
             card("Ring", help("ring", "key", "bucket", "epoch", "digest", "ordered ring"), figure),
-            card("Weights and shares", help("destination", "weight", "pin"), h("p", { class: "muted" }, WEIGHTS_HINT), editor.element),
+            card("Weights and shares", help("destination", "weight", "pin"), mayWeigh(vhost, exchange, null) && h("p", { class: "muted" }, WEIGHTS_HINT), editor.element),
             plan.element,
             h(
                 "div",

@@ -67,6 +67,13 @@ export class KeyActions {
         await this.#finish(VERBS[verb].done);
     }
 
+    /** Pauses a key that the user has typed, and points out a possible typo. */
+    async pauseTyped(key, time) {
+        await this.#view.send("POST", this.path("pause"), { body: { ...key, ...time } });
+        const isIdle = (await firstOfKey(this.#view, this.#vhost, this.#name, key).catch(error => error)).error === "no_message";
+        await this.#finish(`${VERBS.pause.done}${isIdle ? " No message has this key now: check its spelling." : ""}`, isIdle ? "problem" : "done");
+    }
+
     /** Retries, pauses or resumes these rows, and leaves out those whose state does not allow it. */
     async onSelected(verb, rows) {
         const keys = new Set(rows.map(row => row.hex));

@@ -46,7 +46,7 @@ export class StuckKeys {
         });
         const key = keyFields("Key to pause", "Its messages wait, and the other keys continue.", { required: true });
         const time = durationField("Pause the key for");
-        const submit = () => this.actions.onOne("pause", { ...key.value(), ...time.value() });
+        const submit = () => this.actions.pauseTyped(key.value(), time.value());
         this.pauseForm = form({ button: "Pause the key", fields: [key.elements, time.element], submit });
         this.element.hidden = true;
     }

@@ -152,8 +152,8 @@ export class Tenants {
 
     async #pause(tenant, time) {
         await this.#view.send("POST", [...this.#path, "pause"], { body: { tenant, ...time } });
-        const row = await rowOf(this.#view, this.#path, tenant);
-        const isIdle = row.messages_ready + row.messages_unacknowledged === 0;
+        const row = await rowOf(this.#view, this.#path, tenant).catch(() => null);
+        const isIdle = row?.messages_ready + row?.messages_unacknowledged === 0;
         notice(`Tenant paused.${isIdle ? " No message has this tenant now: check its spelling." : ""}`, isIdle ? "problem" : "done");
         await this.#view.refresh();
     }
