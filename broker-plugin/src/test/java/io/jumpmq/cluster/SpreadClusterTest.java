@@ -49,12 +49,16 @@ class SpreadClusterTest extends ReplicationScenario {
         private boolean isWorking = true;
 
         Worker(int node, boolean isPrefetchShared) {
+            this(node, isPrefetchShared, QUEUES, FieldTable.EMPTY);
+        }
+
+        Worker(int node, boolean isPrefetchShared, List<String> queues, FieldTable arguments) {
             SimulatedNode broker = node(node).broker();
             peer = new SimulatedClient(broker, ++clients, broker.loops().get(0), this, FieldTable.EMPTY);
             peer.send(1, new Method.ChannelOpen());
             peer.send(1, new Method.BasicQos(0, 3, isPrefetchShared));
-            QUEUES.forEach(queue ->
-                    peer.send(1, new Method.BasicConsume(queue, queue, false, false, false, false, FieldTable.EMPTY)));
+            queues.forEach(queue ->
+                    peer.send(1, new Method.BasicConsume(queue, queue, false, false, false, false, arguments)));
             workers.add(this);
         }
 
@@ -177,6 +181,20 @@ class SpreadClusterTest extends ReplicationScenario {
 
         assertThat(lastServed).isEqualTo(before);
         assertThat(handOvers(0, 1)).isEqualTo(handOversBefore);
+    }
+
+    @Test
+    void aNameMakesOneWorkerOfSeveralConnections() throws IOException {
+        start("quorum");
+        spread(true);
+        for (String name : List.of("a", "b", "c", "d", "e", "f")) {
+            FieldTable arguments = FieldTable.of(Map.of("x-member-id", name));
+            QUEUES.forEach(queue -> new Worker(workers.size() % 3, false, List.of(queue), arguments));
+        }
+        run(3);
+
+        assertThat(lastServed.stream().map(connection -> workers.indexOf(connection) / QUEUES.size()))
+                .containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5);
     }
 
     @Test

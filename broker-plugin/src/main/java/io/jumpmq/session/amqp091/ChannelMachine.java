@@ -245,7 +245,7 @@ final class ChannelMachine {
 
     void onTick(long nowMillis) {
         if (isOpen()) {
-            consuming.reportProgress(nowMillis);
+            consuming.onTick(nowMillis);
             settling.overdue().onTick(nowMillis);
         }
     }

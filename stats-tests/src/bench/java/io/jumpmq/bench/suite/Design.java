@@ -93,12 +93,15 @@ interface Design {
         }
     }
 
-    /**
-     * The queues of {@link Ring}, but each worker subscribes to all of them, without a priority. Each run has new
-     * queues, because JumpMQ would take the short-lived workers of successive runs for a crash loop.
-     */
+    /** The queues of {@link Ring}, but each worker subscribes to all of them, without a priority. */
     final class AllQueues implements Design {
         private final Ring ring = new Ring();
+        private final int prefetch;
+
+        /** @param prefetch 0 for no limit */
+        AllQueues(int prefetch) {
+            this.prefetch = prefetch;
+        }
 
         @Override
         public void prepare(Broker broker) throws Exception {
@@ -107,13 +110,11 @@ interface Design {
 
         @Override
         public Plan open(Broker broker, Situation situation) throws Exception {
-            Ring.TOPOLOGY.delete(broker);
-            ring.prepare(broker);
             Plan tuned = ring.open(broker, situation);
             List<Subscription> subscriptions = Ring.TOPOLOGY.names().stream()
                     .map(queue -> new Subscription(queue, Map.of()))
                     .toList();
-            return new Plan(tuned.exchange(), tuned.prefetch(), worker -> subscriptions);
+            return new Plan(tuned.exchange(), prefetch, worker -> subscriptions);
         }
     }
 }

@@ -53,7 +53,7 @@ enum Situation {
         return this == BUSY_WORKERS || this == COLD_START || this == DEPLOYMENT;
     }
 
-    /** How long the workers are idle before the load begins. A ring needs some seconds to spread them over its queues. */
+    /** How long the workers are idle before the load begins. */
     int idleSeconds() {
         return this == BUSY_WORKERS || this == DEPLOYMENT ? 5 : 0;
     }

@@ -26,7 +26,10 @@ final class SpreadJob {
                         new Titled("Hand-tuned priorities", SpreadJob::handTuned),
                         allQueues(Situation.BUSY_WORKERS),
                         allQueues(Situation.COLD_START),
-                        allQueues(Situation.DEPLOYMENT)),
+                        allQueues(Situation.DEPLOYMENT),
+                        withoutPrefetchLimit(Situation.BUSY_WORKERS),
+                        withoutPrefetchLimit(Situation.COLD_START),
+                        withoutPrefetchLimit(Situation.DEPLOYMENT)),
                 recorder);
     }
 
@@ -35,15 +38,22 @@ final class SpreadJob {
     }
 
     private static Titled allQueues(Situation situation) {
-        return new Titled(situation.title, broker -> withPolicy(broker, situation));
+        return new Titled(situation.title, broker -> withPolicy(broker, situation, situation.prefetch()));
     }
 
-    private static Map<Figure, Double> withPolicy(Broker broker, Situation situation) throws Exception {
+    /** That is the default of the Java client, pika and amqplib. */
+    private static Titled withoutPrefetchLimit(Situation situation) {
+        return new Titled(situation.title + ", default prefetch", broker -> withPolicy(broker, situation, 0));
+    }
+
+    private static Map<Figure, Double> withPolicy(Broker broker, Situation situation, int prefetch)
+            throws Exception {
         boolean hasPolicy = broker.product instanceof JumpMq;
         if (hasPolicy) {
             broker.node(1).send("PUT", POLICY_PATH, POLICY);
         }
-        Map<Figure, Double> figures = WholeJob.run(broker, new Design.AllQueues(), situation, Settings.seconds());
+        Map<Figure, Double> figures =
+                WholeJob.run(broker, new Design.AllQueues(prefetch), situation, Settings.seconds());
         if (hasPolicy) {
             broker.node(1).send("DELETE", POLICY_PATH, "");
         }
