@@ -46,8 +46,7 @@ final class SpreadJob {
         return new Titled(situation.title + ", default prefetch", broker -> withPolicy(broker, situation, 0));
     }
 
-    private static Map<Figure, Double> withPolicy(Broker broker, Situation situation, int prefetch)
-            throws Exception {
+    private static Map<Figure, Double> withPolicy(Broker broker, Situation situation, int prefetch) throws Exception {
         boolean hasPolicy = broker.product instanceof JumpMq;
         if (hasPolicy) {
             broker.node(1).send("PUT", POLICY_PATH, POLICY);
