@@ -93,6 +93,44 @@ class GuideExamplesIT {
         }
     }
 
+    /** A preferred worker takes the queue for one deposit, and leaves again. */
+    @Test
+    void theWorkerWithACacheKeepsItsCacheUntilItsQueueHasBeenElsewhere() throws Exception {
+        assumeTrue(Installed.has("python3-pika", Installed.python(), "-c", "import pika"));
+        String before = """
+                import os, pika
+                connection = pika.BlockingConnection(pika.URLParameters(os.environ['AMQP_URI']))
+                channel, other, QUEUES, database, loads, stores = connection.channel(), connection.channel(), ['q'], {}, [], []
+                channel.queue_declare('q', durable=True, arguments={'x-queue-type': 'quorum', 'x-single-active-consumer': True})
+                def load(key):
+                    loads.append(key)
+                    return database.get(key, 0)
+                def store(key, balance):
+                    stores.append(key)
+                    database[key] = balance
+                def deposit():
+                    count = len(stores)
+                    other.basic_publish('', 'q', b'1')
+                    while len(stores) == count:
+                        connection.process_data_events(1)
+                """;
+        String after = """
+                deposit(), deposit()
+                other.basic_consume('q', lambda *_: store('q', database['q'] + 1), auto_ack=True, arguments={'x-priority': 1})
+                deposit()
+                other.basic_cancel(other.consumer_tags[0])
+                deposit(), deposit()
+                assert (database['q'], len(loads)) == (5, 2), (database, loads)
+                """;
+        Files.writeString(
+                folder.resolve("worker.py"),
+                before + blocks("ring/caches.md", "python").get(0) + after);
+
+        try (JumpMq broker = start()) {
+            run(Installed.python() + " worker.py", folder, Map.of("AMQP_URI", broker.uri()));
+        }
+    }
+
     @Test
     void theChecksOfTheCiJobPassAndWriteItsReports() throws Exception {
         String job = blocks("ring/checking-in-ci.md", "yaml").get(0);

@@ -15,25 +15,27 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the consumer arguments that only an elastic queue reads, such as the member id and the weight. */
+/** Parses the consumer arguments of an elastic queue's members. A queue with a single active consumer reads two of them too. */
 public final class ConsumerMember {
     static final String ID = "x-member-id";
     private static final String WEIGHT = "x-weight";
-    private static final String HEADERS = "x-assignment-headers";
+    static final String HEADERS = "x-assignment-headers";
     private static final String CONCURRENCY = "x-concurrency";
     static final Set<String> NAMES = Set.of(ID, WEIGHT, HEADERS, CONCURRENCY);
 
     private ConsumerMember() {}
 
     /**
-     * Returns the options that a consumer's arguments ask for, or the defaults if the queue is not elastic.
+     * Returns the options that a consumer's arguments ask for, of which a queue that is not elastic has only the headers.
      *
      * @param arguments returns an argument's value by its name, typed as in a field table; null if it is absent
      * @throws AmqpException PRECONDITION_FAILED if a value is invalid
      */
     public static MemberOptions of(Function<String, @Nullable Object> arguments, QueueRecord queue) {
         if (queue.settings().elastic() == null) {
-            return MemberOptions.DEFAULT;
+            // A ring may give the queue a single active consumer later.
+            return new MemberOptions(
+                    null, MemberOptions.DEFAULT.weight(), 0, wantsHeaders(arguments.apply(HEADERS), queue));
         }
         Object id = arguments.apply(ID);
         Object weight = arguments.apply(WEIGHT);

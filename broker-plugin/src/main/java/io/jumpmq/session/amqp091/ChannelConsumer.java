@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.ConsumerReceipts;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
@@ -16,6 +17,7 @@ import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.window.ChannelWindow;
 import io.jumpmq.broker.runtime.SpreadRings;
 import io.jumpmq.session.ConnectionContext;
+import io.jumpmq.session.ConnectionListener;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
 import io.jumpmq.session.Handlers;
@@ -34,6 +36,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow
     private final QueueRecord queueRecord;
     private final QueuePort queue;
     private final Loop loop;
+    private final ConnectionListener listener;
     private final Subscription terms;
     private final byte[] tag;
     private final FieldTable arguments;
@@ -116,6 +119,7 @@ final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow
         this.queueRecord = queueRecord;
         this.queue = queueRecord.port();
         this.loop = channel.loop();
+        this.listener = channel.listener();
         this.terms = terms;
         this.tag = terms.tag().getBytes(UTF_8);
         this.arguments = arguments;
@@ -374,6 +378,13 @@ final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow
     @Override
     public void creditRequired(boolean required) {
         needsCredit = required;
+    }
+
+    @Override
+    public void activityChanged(Activity activity) {
+        if (activity.isTakeover()) {
+            listener.tookOver(queueRecord, terms.tag(), activity.cause());
+        }
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.jumpmq.broker.runtime.BrokerCounters;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.security.Permission.Operation;
 import io.jumpmq.session.ChannelInfo;
+import io.jumpmq.session.ConnectionListener;
 import io.jumpmq.session.CurrentDelivery;
 import io.jumpmq.session.DeliveryInfo;
 import io.jumpmq.session.Departure;
@@ -72,6 +73,10 @@ final class ChannelMachine {
 
     Loop loop() {
         return connection.context().loop();
+    }
+
+    ConnectionListener listener() {
+        return connection.context().listener();
     }
 
     boolean isOpen() {

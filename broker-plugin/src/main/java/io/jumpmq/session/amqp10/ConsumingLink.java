@@ -8,6 +8,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.dedup.CopyMark;
+import io.jumpmq.broker.queue.port.Activity;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
@@ -56,6 +57,7 @@ import org.apache.qpid.proton.amqp.transport.ErrorCondition;
 import org.apache.qpid.proton.amqp.transport.ReceiverSettleMode;
 import org.apache.qpid.proton.amqp.transport.SenderSettleMode;
 import org.apache.qpid.proton.codec.CompositeReadableBuffer;
+import org.apache.qpid.proton.engine.EndpointState;
 import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,8 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
 
     /** A link still allows a settlement in the millisecond in which the consumer timeout ends. */
     private static final long GRACE_MILLIS = 1;
+
+    private static final Symbol ACTIVE = Symbol.valueOf("rabbitmq:active");
 
     /** The outcomes with which a client may settle a delivery. */
     private static final Symbol[] OUTCOMES = {
@@ -106,6 +110,12 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
     private String lastExchange = "";
 
     private byte[] lastBeforeBody = {};
+
+    /** Whether the queue serves this link; null unless it has had a single active consumer. */
+    private @Nullable Boolean isActive;
+
+    /** See {@link #granted}. */
+    private int creditEnd;
 
     private int writtenBytes;
     private boolean closed;
@@ -243,6 +253,11 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
         if (link.getDrain()) {
             session.drainCredit(this);
         }
+    }
+
+    @Override
+    public void granted(int newCreditEnd) {
+        creditEnd = newCreditEnd;
     }
 
     /** See {@link LinkCredit#drained}. */
@@ -389,7 +404,30 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
         link.setSenderSettleMode(presettled ? SenderSettleMode.SETTLED : SenderSettleMode.UNSETTLED);
         link.setReceiverSettleMode(ReceiverSettleMode.FIRST);
         link.open();
+        tellActivity();
         onFlow(); // The client may already have granted credit.
+    }
+
+    @Override
+    public void activityChanged(Activity activity) {
+        session.<Activity>guarded(this, this::onActivity).receive(activity);
+    }
+
+    private void onActivity(Activity activity) {
+        if (activity.isTakeover()) {
+            session.connection().context().listener().tookOver(record, terms.tag(), activity.cause());
+        }
+        boolean isServed = activity != Activity.STANDBY;
+        if (!Objects.equals(isActive, isServed)) {
+            isActive = isServed;
+            tellActivity();
+        }
+    }
+
+    private void tellActivity() {
+        if (isActive != null && !closed && link.getLocalState() == EndpointState.ACTIVE) {
+            session.connection().tellLinkState(session, link, creditEnd, Map.of(ACTIVE, isActive));
+        }
     }
 
     @Override

@@ -15,6 +15,7 @@ import org.apache.qpid.proton.amqp.Symbol;
 import org.apache.qpid.proton.amqp.messaging.Accepted;
 import org.apache.qpid.proton.amqp.messaging.AmqpValue;
 import org.apache.qpid.proton.amqp.messaging.Modified;
+import org.apache.qpid.proton.amqp.transport.Attach;
 import org.apache.qpid.proton.amqp.transport.Detach;
 import org.apache.qpid.proton.amqp.transport.Disposition;
 import org.apache.qpid.proton.amqp.transport.Flow;
@@ -85,6 +86,48 @@ class LinkFailoverTest {
         run(3_000);
         assertThat(bodies()).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
         assertThat(session.queue().unacknowledged()).isEqualTo(3);
+    }
+
+    /** The flow frames with {@code rabbitmq:active}, each as its handle, value, delivery count and link credit. */
+    private List<String> activityFlows() {
+        return frames.stream()
+                .filter(frame -> frame instanceof Flow flow && flow.getProperties() != null)
+                .map(Flow.class::cast)
+                .map(flow -> flow.getHandle() + " " + flow.getProperties().get(Symbol.valueOf("rabbitmq:active")) + " "
+                        + flow.getDeliveryCount() + " " + flow.getLinkCredit())
+                .toList();
+    }
+
+    @Test
+    void aReceiverLearnsWhetherItIsActiveAtItsAttachAndAtEachChangeButNotAgainFromANewLeader() {
+        cluster.declareQuorum(QUEUE, Map.of("x-single-active-consumer", true));
+        attach();
+        session.grant(CONSUMER, 5);
+        publish(0, 2);
+        run(200);
+        Attach preferred = FrameClient.consumer(2, QUEUE, false);
+        preferred.setProperties(Map.of(Symbol.valueOf("rabbitmq:priority"), 1));
+        session.say(preferred);
+        run(200);
+        assertThat(activityFlows()).containsExactly("1 true 0 0", "2 false 0 0");
+
+        run(0);
+        frames.clear();
+        cluster.crash(LEADER);
+        run(3_000);
+        assertThat(activityFlows()).isEmpty();
+
+        session.settle(0, 1, Accepted.getInstance());
+        run(200);
+        assertThat(activityFlows()).containsExactly("1 false 2 3", "2 true 0 0");
+    }
+
+    @Test
+    void aReceiverOfAQueueWithoutASingleActiveConsumerLearnsNoActivity() {
+        cluster.declareQuorum(QUEUE, Map.of());
+        attach();
+
+        assertThat(activityFlows()).isEmpty();
     }
 
     @Test
