@@ -60,7 +60,8 @@ async function allPages(page) {
 /** Waits for a question with these words. All of it must be in sight without scrolling, and Enter must not confirm it. */
 async function question(page, words, screenshot) {
   const dialog = page.getByRole('dialog');
-  await dialog.waitFor();
+  await dialog.or(page.locator('.notice.problem')).first().waitFor();
+  assert.deepStrictEqual(await page.locator('.notice.problem').allInnerTexts(), [], screenshot);
   assert.match(await dialog.innerText(), words);
   await page.screenshot({path: path.join(shots, `question-${screenshot.replace(/\W+/g, '-')}.png`)});
   const faults = await dialog.evaluate(element => [
@@ -159,13 +160,36 @@ const actions = connection => [
     given: () => fill('private', 3),
     grow: () => fill('private', 4),
   },
+  {
+    button: 'Add', route: ['policies'], says: 'Queue \'capped\': The length limit drops the oldest messages at once: # of',
+    given: () => declare('capped').then(() => fill('capped', 3)),
+    prepare: async page => {
+      const form = await unfold(page, 'Add a policy');
+      await form.getByLabel('Name', {exact: true}).fill('cap');
+      await form.getByLabel('Pattern').fill('^capped$');
+      await press(form, 'Add a row');
+      await form.getByLabel('Definition: name').fill('max-length');
+      await form.getByLabel('Definition: value').fill('0');
+    },
+    grow: () => fill('capped', 4),
+  },
+  {
+    button: 'Add', route: ['shovels'], says: 'The queue typo does not exist[^]*the 3 messages of drained',
+    given: () => declare('drained').then(() => fill('drained', 3)),
+    prepare: async page => {
+      const form = await unfold(page, 'Add a shovel');
+      await form.getByLabel('Name', {exact: true}).fill('mistyped');
+      await form.getByRole('group', {name: 'Source'}).getByLabel('Queue or exchange').fill('drained');
+      await form.getByRole('group', {name: 'Destination'}).getByLabel('Queue or exchange').fill('typo');
+    },
+  },
   {button: 'Unbind…', within: 'unbound-goes', ...onRing('unbound', 'exchanges')},
   {button: 'Apply…', ...onRing('weighed', 'rings', page => page.getByLabel('Weight of weighed-goes', {exact: true}).fill('0'))},
   {button: 'Revert to before epoch 2', ...onRing('reverted', 'rings')},
   {button: 'Revert to before epoch 1', route: ['rings', '/', 'reverted'], says: 'the ring will be empty'},
   {
     button: 'Purge the key…', route: ['queues', '/', 'jobs'], says: 'Would drop 2 messages',
-    prepare: async page => (await choose(page, 'List or drop a key’s messages')).getByLabel('Key to purge').fill('t0.key-0'),
+    prepare: async page => (await choose(page, 'List or drop a key’s messages')).getByLabel('Key to purge').fill('t0.key-24'),
   },
   {button: 'Skip…', route: ['queues', '/', 'jobs'], says: 'exchange \'missing\' does not exist'},
   {button: 'Skip all keys…', route: ['queues', '/', 'jobs'], says: 'the first message of 2\\d keys'},

@@ -556,7 +556,7 @@ class ProblemsTest extends KeyScenario {
         assertThat(check.code()).isEqualTo(1);
         assertThat(check.out()).contains("is not sound", command);
         assertThat(run("ring", "show", "shards").out()).contains(command, deferral);
-        assertThat(run("ring", "list").out()).contains(command);
+        assertThat(run("ring", "list").out()).contains("critical: abandoned in left");
         assertThat(api.get("queues/%2F/left").json().path("verdict").asText()).isEqualTo("no_consumers");
         assertThat(api.get("queues/%2F/left").json().path("problem").asText()).isEqualTo("abandoned");
         assertThat(api.get("queues").json().findValuesAsText("problem")).containsExactly("abandoned");

@@ -28,6 +28,11 @@ public final class QueueChanges {
         this.command = command;
     }
 
+    /** A queue outside the catalog with the settings that this one would have if its virtual host had these policies. */
+    public static QueueRecord underPolicies(QueueRecord queue, Iterable<Policy> policies) {
+        return new QueueRecord(queue.current(), EffectivePolicy.of(policies, queue.current()));
+    }
+
     /** Returns the changes of a command; none if the queue has these arguments already. */
     public static List<Change> decide(QueueRecord queue, Command.ChangeQueue command, ClusterRecord cluster) {
         Change.QueueChanged change = of(queue, command, cluster);

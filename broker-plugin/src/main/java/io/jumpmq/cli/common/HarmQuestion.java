@@ -1,8 +1,10 @@
 package io.jumpmq.cli.common;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * The question before a command destroys messages. As in the web UI, it is asked again if the harm has grown meanwhile. A busy queue
@@ -14,6 +16,17 @@ import java.util.function.ToLongFunction;
  */
 public record HarmQuestion<P>(
         String question, Supplier<P> preview, ToLongFunction<P> harm, Function<P, String> description) {
+
+    /** The question for a preview that has the broker's fields {@code messages_dropped} and {@code losses}. */
+    public static HarmQuestion<JsonNode> aboutLosses(String question, Supplier<JsonNode> preview) {
+        return new HarmQuestion<>(
+                question,
+                preview,
+                found -> found.path("messages_dropped").asLong()
+                        + found.path("losses").size(),
+                found ->
+                        found.path("losses").valueStream().map(JsonNode::asText).collect(Collectors.joining(" ")));
+    }
 
     /** Asks on the terminal, after the command has printed the first preview. */
     public boolean isConfirmed(Console console, P first) {

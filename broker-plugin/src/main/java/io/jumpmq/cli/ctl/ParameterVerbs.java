@@ -1,10 +1,7 @@
 package io.jumpmq.cli.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.jumpmq.cli.common.ExitCodes;
-import io.jumpmq.cli.common.HarmQuestion;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import java.util.ArrayList;
@@ -63,7 +60,7 @@ final class ParameterVerbs {
         ctl.banner("Clearing runtime parameter \"" + arguments.get(1) + "\" for component \"" + arguments.get(0)
                 + "\" on vhost \"" + ctl.vhost + "\" ...");
         if (arguments.get(0).equals(SHOVEL)) {
-            warnOfBacklog(ctl, arguments.get(1));
+            Previews.confirmShovelDeletion(ctl, arguments.get(1));
         }
         delete(ctl, path(ctl, arguments.get(0), arguments.get(1)), "Parameter does not exist");
     }
@@ -76,39 +73,8 @@ final class ParameterVerbs {
 
     private static void deleteShovel(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Deleting shovel " + arguments.get(0) + " in vhost " + ctl.vhost);
-        warnOfBacklog(ctl, arguments.get(0));
+        Previews.confirmShovelDeletion(ctl, arguments.get(0));
         delete(ctl, path(ctl, SHOVEL, arguments.get(0)), noShovel(ctl));
-    }
-
-    /**
-     * Says how many messages the deletion of a shovel destroys, and asks if there is a terminal. Without one the deletion goes on,
-     * so that a script's result does not depend on the current traffic.
-     */
-    private static void warnOfBacklog(CtlCommand ctl, String name) {
-        HarmQuestion<JsonNode> question = new HarmQuestion<>(
-                "Delete the shovel?",
-                () -> previewDeletion(ctl, name),
-                preview -> preview.path("backlog").asLong(),
-                preview -> preview.path("description").asText());
-        JsonNode preview = question.preview().get();
-        if (preview.path("backlog").isNull() || preview.path("backlog").asLong() > 0) {
-            ctl.console().printError(question.description().apply(preview));
-            if (ctl.console().interactive() && !question.isConfirmed(ctl.console(), preview)) {
-                throw new CtlException(ExitCodes.NO, "The shovel was not deleted.");
-            }
-        }
-    }
-
-    /** Empty if the broker has no such shovel, which the deletion then reports, or no such route, as in RabbitMQ. */
-    private static JsonNode previewDeletion(CtlCommand ctl, String name) {
-        try {
-            return ctl.client().get(ManagementClient.path("shovels", "vhost", ctl.vhost, name, "deletion"));
-        } catch (ManagementException e) {
-            if (List.of(400, 404, 405, 406).contains(e.status())) {
-                return MissingNode.getInstance();
-            }
-            throw e;
-        }
     }
 
     private static String noShovel(CtlCommand ctl) {

@@ -44,6 +44,7 @@ final class PolicyVerbs {
         policy.put("apply-to", ctl.applyTo);
         String path = ManagementClient.path(operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0));
         JsonNode before = definitionAt(ctl, path);
+        Previews.confirmPolicyChange(ctl, () -> ctl.client().post(path + "/preview", policy));
         ctl.client().put(path, policy);
         printWarnings(ctl, path, before);
     }
@@ -100,10 +101,10 @@ final class PolicyVerbs {
         ctl.banner(ctl.line(
                 "Clearing %s \"%s\" on vhost \"%s\" ...",
                 operator ? "operator policy" : "policy", arguments.get(0), ctl.vhost));
+        String path = ManagementClient.path(operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0));
+        Previews.confirmPolicyChange(ctl, () -> ctl.client().get(path + "/deletion"));
         try {
-            ctl.client()
-                    .delete(ManagementClient.path(
-                            operator ? "operator-policies" : "policies", ctl.vhost, arguments.get(0)));
+            ctl.client().delete(path);
         } catch (ManagementException e) {
             throw e.isNotFound() ? new CtlException(CtlException.DATA, "Error:\nParameter does not exist") : e;
         }

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -74,13 +73,9 @@ public final class QueueChangeCommand implements Callable<Integer> {
         RingArguments.refuseEarlyOptions(RingArguments.given(spec));
         Map<String, @Nullable Object> arguments = arguments();
         Style style = output.style(Style.text);
-        HarmQuestion<JsonNode> question = new HarmQuestion<>(
+        HarmQuestion<JsonNode> question = HarmQuestion.aboutLosses(
                 "Change the queue anyway?",
-                () -> broker.changeQueue(name, Map.of("arguments", arguments, "dry_run", true)),
-                found -> found.path("messages_dropped").asLong()
-                        + found.path("losses").size(),
-                found ->
-                        found.path("losses").valueStream().map(JsonNode::asText).collect(Collectors.joining(" ")));
+                () -> broker.changeQueue(name, Map.of("arguments", arguments, "dry_run", true)));
         JsonNode preview = question.preview().get();
         console.print(
                 switch (style) {

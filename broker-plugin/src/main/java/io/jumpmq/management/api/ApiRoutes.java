@@ -40,6 +40,7 @@ import io.jumpmq.management.api.problems.ProblemHistory;
 import io.jumpmq.management.api.problems.ProblemRecorder;
 import io.jumpmq.management.api.problems.ProblemResources;
 import io.jumpmq.management.api.queues.PauseResources;
+import io.jumpmq.management.api.queues.PolicyPreviews;
 import io.jumpmq.management.api.queues.QueueChangeResources;
 import io.jumpmq.management.api.queues.QueueDocuments;
 import io.jumpmq.management.api.queues.QueueResources;
@@ -108,6 +109,7 @@ public final class ApiRoutes {
         new OwnPermissionResources().addTo(routes);
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);
+        new PolicyPreviews(queues).addTo(routes);
         new ParameterResources(node).addTo(routes);
         new ShovelResources(node, gathering).addTo(routes.withoutQuorum());
         new GlobalParameterResources(node).addTo(routes);

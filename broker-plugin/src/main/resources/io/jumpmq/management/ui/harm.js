@@ -4,6 +4,7 @@ import { confirm, confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { counted, percent, someOf } from "./format.js";
 import { isDown } from "./outage.js";
+import { banner } from "./parts.js";
 import { confirmRingChange, previewWeights, warningBanners } from "./ring-forecast.js";
 
 const line = text => text && h("p", null, text);
@@ -104,6 +105,21 @@ export function acceptsClose(view, name) {
         line(`Queues take back its ${counted(sum(channels.map(channel => channel.messages_unacknowledged)), "unacknowledged message")}.`),
     ];
     return confirmHarm({ title: "Close this connection?", button: "Close the connection", kind: "danger", preview, told, harm: found => found.lost });
+}
+
+/** The broker's `losses` in the preview of a change of a queue or a policy. */
+export const lossBanners = ({ losses }) => losses.map(text => banner("critical", text, "Loss:", text));
+export const lossHarm = ({ messages_dropped: dropped, losses }) => dropped + losses.length;
+
+/** Asks only if the policy makes queues lose something. */
+export async function acceptsPolicy(view, path, body) {
+    const preview = () => view.send("POST", [...path, "preview"], { body });
+    return lossHarm(await preview()) === 0 || confirmHarm({ title: "Save this policy?", button: "Save", preview, told: lossBanners, harm: lossHarm });
+}
+
+export function acceptsPolicyDeletion(view, path) {
+    const told = found => [line("It will no longer apply to the queues and exchanges that it matches."), lossBanners(found)];
+    return confirmHarm({ title: "Delete this policy?", button: "Delete the policy", name: path.at(-1), preview: () => view.get([...path, "deletion"]), told, harm: lossHarm });
 }
 
 export function acceptsShovelDeletion(view, { vhost, name }) {

@@ -2,11 +2,12 @@
 
 import { mayManage, vhostChoice } from "./access.js";
 import { argumentsEditor } from "./arguments.js";
-import { confirm, dangerButton } from "./dialogs.js";
+import { dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { listEditor } from "./editor.js";
 import { count } from "./format.js";
 import { choice, field, textInput } from "./forms.js";
+import { acceptsPolicy, acceptsPolicyDeletion } from "./harm.js";
 import { conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
 import { operatorPolicyKeys, policyKeys } from "./keys.js";
 import { notice } from "./notices.js";
@@ -37,8 +38,10 @@ const policyKind = (view, { resource, noun, known, appliesTo }) => ({
         definition: argumentsEditor("Definition", known),
     }),
     list: ({ vhost }) => view.getCurrent([resource, vhost]),
-    save: ({ vhost, name, pattern, priority, definition, "apply-to": applyTo }) =>
-        view.send("PUT", [resource, vhost, name], { body: { pattern, "apply-to": applyTo, priority: Number(priority), definition } }),
+    save: async ({ vhost, name, pattern, priority, definition, "apply-to": applyTo }) => {
+        const body = { pattern, "apply-to": applyTo, priority: Number(priority), definition };
+        return (await acceptsPolicy(view, [resource, vhost, name], body)) ? view.send("PUT", [resource, vhost, name], { body }) : false;
+    },
     warnings: saved => [saved.policy_conflicts?.[0].message, saved.warning],
 });
 
@@ -48,8 +51,7 @@ function section(view, title, sort, mayChange) {
     const editor = listEditor(view, policyKind(view, sort));
     view.add(card(title, list, mayChange && editor.element));
     const remove = async policy => {
-        const told = "It will no longer apply to the queues and exchanges that it matches.";
-        if (await confirm({ title: "Delete this policy?", told, name: policy.name, button: "Delete the policy" })) {
+        if (await acceptsPolicyDeletion(view, [resource, policy.vhost, policy.name])) {
             await view.send("DELETE", [resource, policy.vhost, policy.name]);
             notice(`Policy ${policy.name} deleted.`);
             await view.refresh();

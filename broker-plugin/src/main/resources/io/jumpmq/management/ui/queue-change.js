@@ -4,6 +4,7 @@ import { argumentsEditor } from "./arguments.js";
 import { confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { form } from "./forms.js";
+import { lossBanners, lossHarm } from "./harm.js";
 import { toJson } from "./json.js";
 import { changeableArguments } from "./keys.js";
 import { notice } from "./notices.js";
@@ -23,9 +24,9 @@ function difference(before, after) {
     return Object.fromEntries(names.map(name => [name, after[name] ?? null]));
 }
 
-function effects({ changes, settings, notes, losses }) {
+function effects({ changes, settings, notes, ...preview }) {
     return [
-        losses.map(text => warning(text, "Loss:", text)),
+        lossBanners(preview),
         notes.map(text => h("p", null, text)),
         table({ caption: "Arguments that change", columns: COLUMNS, rows: changes }),
         h("details", null, h("summary", null, `Settings in effect that change (${settings.length})`), table({ caption: "Settings that change", columns: COLUMNS, rows: settings })),
@@ -51,7 +52,7 @@ export function changeForm(view, vhost, name) {
             button: "Change the queue",
             preview: () => view.send("PATCH", path, { body: { arguments: changed, dry_run: true } }),
             told: effects,
-            harm: ({ messages_dropped: dropped, losses }) => dropped + losses.length,
+            harm: lossHarm,
         });
         if (preview) {
             const result = await view.send("PATCH", path, { body: { arguments: changed, confirm: preview.losses.length > 0 } });

@@ -63,7 +63,8 @@ public final class PolicyResources {
                 });
     }
 
-    private static void require(Call call, boolean operator) {
+    /** Refuses a user who may not change the policies of this kind. */
+    public static void require(Call call, boolean operator) {
         if (operator) {
             call.requireAdministrator();
         } else if (!call.isAdministrator()) {
@@ -81,14 +82,16 @@ public final class PolicyResources {
     private static void requireRetirements(Call call, boolean operator, @Nullable Policy replacement) {
         if (!call.isAdministrator()) {
             VirtualHost vhost = ManagedVhosts.require(call);
-            Stream<Policy> others = vhost.policies().stream()
-                    .filter(other ->
-                            other.operator() != operator || !other.name().equals(call.at("name")));
             RetirementPermissions.requirePolicies(
-                    vhost,
-                    Stream.concat(others, Stream.ofNullable(replacement)).toList(),
-                    call.authorization(vhost)::requireAutomaticRetirement);
+                    vhost, after(call, operator, replacement), call.authorization(vhost)::requireAutomaticRetirement);
         }
+    }
+
+    /** The virtual host's policies after the path's policy is replaced, or deleted if the replacement is null. */
+    public static List<Policy> after(Call call, boolean operator, @Nullable Policy replacement) {
+        Stream<Policy> others = ManagedVhosts.require(call).policies().stream()
+                .filter(other -> other.operator() != operator || !other.name().equals(call.at("name")));
+        return Stream.concat(others, Stream.ofNullable(replacement)).toList();
     }
 
     private static Answer list(Call call, List<VirtualHost> vhosts, boolean operator) {

@@ -55,7 +55,7 @@ final class QueueChangePreview {
                 differences(PlainValues.of(before.declaredArguments()), PlainValues.of(after.declaredArguments())));
         map.put("settings", differences(inEffect(before), inEffect(after)));
         map.put("sorts_backlog", sorts());
-        map.put("messages_dropped", overflow() + droppedDeadLetters());
+        map.put("messages_dropped", messagesDropped());
         map.put("notes", notes());
         map.put("losses", losses());
         return map;
@@ -152,6 +152,10 @@ final class QueueChangePreview {
                 && after.settings().deadLetterExchange() != null
                 && !QueueArguments.hasElasticType(after.arguments())
                 && after.setting(QueueSetting.DEAD_LETTER_STRATEGY).source() == EffectiveSetting.Source.DEFAULT;
+    }
+
+    long messagesDropped() {
+        return overflow() + droppedDeadLetters();
     }
 
     /** The effects that the user must confirm. */

@@ -1,0 +1,101 @@
+package io.jumpmq.management.api.queues;
+
+import io.jumpmq.broker.catalog.Policy;
+import io.jumpmq.broker.catalog.QueueChanges;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.api.common.Listing;
+import io.jumpmq.management.api.parameters.PolicyResources;
+import io.jumpmq.management.http.Answer;
+import io.jumpmq.management.http.Call;
+import io.jumpmq.management.http.Routes;
+import io.jumpmq.text.Amounts;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Tells what queues would lose if a policy were set or deleted. A deletion can lose messages too, because another policy then applies. */
+public final class PolicyPreviews {
+    private static final int MAX_NAMED_QUEUES = 5;
+
+    private record Loss(String queue, long messages, List<String> texts) {}
+
+    private final QueueDocuments queues;
+
+    public PolicyPreviews(QueueDocuments queues) {
+        this.queues = queues;
+    }
+
+    public void addTo(Routes routes) {
+        addTo(routes, "/policies/{vhost}/{name}", false);
+        addTo(routes, "/operator-policies/{vhost}/{name}", true);
+    }
+
+    private void addTo(Routes routes, String path, boolean operator) {
+        routes.ask(path + "/preview", call -> PolicyResources.require(call, operator), call -> {
+                    String vhost = call.visibleVhost().name();
+                    Policy policy = PolicyResources.command(vhost, call.at("name"), call.json(), operator)
+                            .policy();
+                    return preview(call, operator, policy);
+                })
+                .get(path + "/deletion", call -> {
+                    PolicyResources.require(call, operator);
+                    return preview(call, operator, null);
+                });
+    }
+
+    /** @param replacement what replaces the path's policy; null if it is deleted */
+    private Answer preview(Call call, boolean operator, @Nullable Policy replacement) {
+        List<Loss> losses = losses(call, PolicyResources.after(call, operator, replacement));
+        List<String> texts = new ArrayList<>();
+        losses.stream()
+                .limit(MAX_NAMED_QUEUES)
+                .forEach(loss -> texts.add("Queue '" + loss.queue + "': " + String.join(" ", loss.texts)));
+        long messages = losses.stream().mapToLong(Loss::messages).sum();
+        if (losses.size() > MAX_NAMED_QUEUES) {
+            texts.add("In all, " + Amounts.counted(losses.size(), "queue") + " are affected, and "
+                    + Amounts.counted(messages, "message") + " leave them at once.");
+        }
+        return Answer.of(Map.of("messages_dropped", messages, "losses", texts));
+    }
+
+    /** The largest first. */
+    private List<Loss> losses(Call call, List<Policy> policies) {
+        VirtualHost vhost = call.visibleVhost();
+        List<QueueRecord> affected = vhost.ordinaryQueues()
+                .filter(queue -> !QueueChanges.underPolicies(queue, policies)
+                        .policy()
+                        .definition()
+                        .equals(queue.policy().definition()))
+                .toList();
+        List<Map<String, @Nullable Object>> documents =
+                queues.of(call.withoutQuery().withoutBody(), affected);
+        List<Loss> losses = new ArrayList<>();
+        for (int i = 0; i < affected.size(); i++) {
+            QueueRecord queue = affected.get(i);
+            QueueChangePreview preview = new QueueChangePreview(
+                    vhost,
+                    queue,
+                    QueueChanges.underPolicies(queue, policies),
+                    contents(documents.get(i)),
+                    call.broker().queues().defaultDeliveryLimit());
+            losses.add(new Loss(queue.name(), preview.messagesDropped(), preview.losses()));
+        }
+        return losses.stream()
+                .filter(loss -> !loss.texts.isEmpty())
+                .sorted(Comparator.comparingLong(Loss::messages).reversed().thenComparing(Loss::queue))
+                .toList();
+    }
+
+    /** No policy changes the keys, so their pauses do not matter. */
+    private static QueueChangePreview.Contents contents(Map<String, @Nullable Object> queue) {
+        return new QueueChangePreview.Contents(
+                Listing.number(queue, "messages_ready"),
+                Listing.number(queue, "message_bytes_ready"),
+                Listing.number(queue, "messages_dlx"),
+                Listing.number(queue, "consumers"),
+                0);
+    }
+}

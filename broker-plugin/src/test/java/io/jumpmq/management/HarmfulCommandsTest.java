@@ -1,0 +1,124 @@
+package io.jumpmq.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.jumpmq.app.JumpMq;
+import io.jumpmq.cli.CommandLineRun;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The commands that destroy messages as a side effect say how many, and ask if there is a terminal. */
+@Tag("slow")
+class HarmfulCommandsTest {
+    private static final String SHOVEL = "shovels/vhost/%2F/s";
+
+    private final JumpMq broker = JumpMq.builder().port(-1).management(0).start();
+    private final Api api = Api.of(broker);
+
+    @AfterEach
+    void stop() {
+        broker.close();
+    }
+
+    private String[] ctl(String... words) {
+        return Stream.concat(Stream.of("ctl", "--uri", "http://127.0.0.1:" + broker.managementPort()), Stream.of(words))
+                .toArray(String[]::new);
+    }
+
+    private void publish(int count, String exchange, String key) {
+        for (int i = 0; i < count; i++) {
+            api.post("exchanges/%2F/" + exchange + "/publish", """
+                            {"properties": {}, "routing_key": "%s", "payload": "", "payload_encoding": "string"}""".formatted(key))
+                    .expect(200);
+        }
+    }
+
+    private void declare(String queue, int messages) {
+        api.put("queues/%2F/" + queue, "{\"durable\": true}").expect(201);
+        publish(messages, "amq.default", queue);
+    }
+
+    private long messages(String queue) {
+        return api.get("queues/%2F/" + queue).json().path("messages").asLong();
+    }
+
+    @Test
+    void deletingAShovelNamesItsBacklogAndAsksOnlyAtATerminal() {
+        api.put("queues/%2F/full", """
+                {"durable": true, "arguments": {"x-max-length": 0, "x-overflow": "reject-publish"}}""");
+        api.put("parameters/shovel/%2F/s", """
+                {"value": {"src-uri": "amqp://", "src-exchange": "amq.fanout", "dest-uri": "amqp://", "dest-queue": "full"}}""");
+        publish(12, "amq.fanout", "");
+        await().until(() -> api.get(SHOVEL).json().path("backlog").asInt() == 12);
+        api.put("users/maker", "{\"password\": \"p\", \"tags\": \"policymaker\"}");
+        api.as("maker", "p").get(SHOVEL + "/deletion").expect(401);
+        api.put("permissions/%2F/maker", "{\"configure\": \"\", \"write\": \"\", \"read\": \"\"}");
+        assertThat(api.as("maker", "p")
+                        .get(SHOVEL + "/deletion")
+                        .json()
+                        .path("backlog")
+                        .asInt())
+                .isEqualTo(12);
+
+        CommandLineRun refused = CommandLineRun.answering("n", ctl("clear_parameter", "shovel", "s"));
+        assertThat(refused.code()).isOne();
+        assertThat(refused.err()).contains("This deletes 12 messages", "Delete the shovel?");
+        api.get(SHOVEL).expect(200);
+
+        CommandLineRun script = CommandLineRun.of(ctl("delete_shovel", "s"));
+        assertThat(script.code()).isZero();
+        assertThat(script.err()).contains("This deletes 12 messages");
+        api.get(SHOVEL).expect(404);
+    }
+
+    @Test
+    void aShovelThatReadsAQueueIsDeletedWithoutAQuestion() {
+        api.put("parameters/shovel/%2F/s", """
+                {"value": {"src-uri": "amqp://", "src-queue": "a", "dest-uri": "amqp://", "dest-queue": "b"}}""");
+
+        CommandLineRun run = CommandLineRun.answering("n", ctl("delete_shovel", "s"));
+
+        assertThat(run.err()).isEmpty();
+        api.get(SHOVEL).expect(404);
+    }
+
+    @Test
+    void settingOrDeletingAPolicyNamesTheMessagesThatALimitThenDrops() {
+        for (int i = 1; i <= 7; i++) {
+            declare("q" + i, i);
+        }
+        String[] limit = ctl("set_policy", "limit", "^q", "{\"max-length\": 1}");
+
+        CommandLineRun refused = CommandLineRun.answering("n", limit);
+        assertThat(refused.code()).isOne();
+        assertThat(refused.err())
+                .contains("Queue 'q7': The length limit drops the oldest messages at once: 6 of 7.")
+                .contains("6 queues are affected, and 21 messages leave them")
+                .doesNotContain("'q2'");
+
+        api.put("policies/%2F/shield", "{\"pattern\": \"^q\", \"priority\": 1, \"definition\": {\"max-length\": 9}}");
+        assertThat(CommandLineRun.answering("n", limit).code()).isZero();
+        assertThat(CommandLineRun.answering("n", ctl("clear_policy", "shield")).err())
+                .contains("21 messages");
+        assertThat(messages("q7")).isEqualTo(7);
+
+        assertThat(CommandLineRun.of(ctl("clear_policy", "shield")).code()).isZero();
+        await().until(() -> messages("q7") == 1);
+    }
+
+    @Test
+    void thePreviewOfAQueueChangeWarnsOfAFullQueueAndOfAMissingDeadLetterExchange() {
+        declare("q", 3);
+
+        JsonNode preview = api.post("queues/%2F/q/change", """
+                        {"dry_run": true, "arguments":
+                          {"x-max-length": 2, "x-overflow": "reject-publish", "x-dead-letter-exchange": "typo"}}""").json();
+
+        assertThat(preview.path("notes").toString())
+                .contains("refuses new messages at once (ready messages: 3)", "'typo' does not exist");
+    }
+}
