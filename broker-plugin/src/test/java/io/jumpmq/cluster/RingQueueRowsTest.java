@@ -16,6 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which rows a plain queue gets, by its place on a ring. {@link RingStatusStory} covers what its consumers do. */
@@ -205,6 +206,34 @@ class RingQueueRowsTest extends SimulatedRing {
 
         assertThat(rows("a")).containsExactly("hanging critical");
         assertThat(rows("b")).containsExactly("ring_wait info");
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void waitingMessagesAreOnlyInformationWhileTheOldQueueMakesProgress(Map<String, Object> kind) throws IOException {
+        int backlog = 12;
+        boot();
+        command(RingCatalogCommands.declareExchange(node, RING, "x-consistent-hash"));
+        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, kind)));
+        moveTo("a");
+        RingClient old = consume("a");
+        RingClient next = consume("b");
+        publish(backlog);
+        moveTo("b");
+        publish(3);
+
+        for (int i = 0; i < backlog; i++) {
+            review(10);
+            assertThat(next.held()).isEmpty();
+            assertThat(rows("b")).as("after %d jobs", i).containsExactly("ring_wait info");
+            ack(old, "m");
+        }
+
+        for (int i = 0; i < 3; i++) {
+            review(4);
+            assertThat(rows("b")).as("the time of the wait is no lag").allMatch(row -> row.endsWith(" info"));
+            ack(next, "m");
+        }
     }
 
     @Test

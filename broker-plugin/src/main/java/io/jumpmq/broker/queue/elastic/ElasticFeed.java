@@ -70,6 +70,7 @@ public final class ElasticFeed implements Feed {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
         this.gate = gate;
+        ready.parts().arrivals().countFromReleases(gate::releasedAtMillis);
         this.buckets = ready.parts().buckets();
         this.turns = buckets.turns();
         this.members = ready.members();

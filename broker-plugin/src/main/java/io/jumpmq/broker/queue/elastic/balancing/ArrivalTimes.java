@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.index.PositionList;
 import io.jumpmq.broker.queue.stats.Verdict.Age;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Estimates when the message at a position arrived, without storing a time in each message. It keeps ten samples a
@@ -17,6 +18,16 @@ public final class ArrivalTimes {
 
     private final List<Sample> samples = new ArrayList<>();
     private long nextMillis = Long.MIN_VALUE;
+    private LongUnaryOperator releasedAtMillis = position -> Long.MIN_VALUE;
+
+    /**
+     * Lets a message that has waited for its key's old queue count as arriving at its release, so that the wait is no lag.
+     *
+     * @param byPosition gives the time of the release; {@link Long#MIN_VALUE} if there was none
+     */
+    public void countFromReleases(LongUnaryOperator byPosition) {
+        releasedAtMillis = byPosition;
+    }
 
     /** Starts the clock. Recovered messages count as having arrived at the first call. */
     public void start(long nowMillis) {
@@ -71,7 +82,8 @@ public final class ArrivalTimes {
             index--;
         }
         Sample sample = samples.get(index);
-        return new Age(nowMillis - sample.millis, sample.position < 0);
+        long sinceMillis = Math.max(sample.millis, releasedAtMillis.applyAsLong(position));
+        return new Age(nowMillis - sinceMillis, sample.position < 0);
     }
 
     /** How long ago the newest message arrived. */
