@@ -11,7 +11,7 @@
  * <ul>
  *   <li>A change of an ordered ring adds a {@link io.jumpmq.broker.catalog.RingWait} to the catalog for each queue that
  *       loses keys. Until that queue's {@link RingWaitWatch} ends the wait, the {@link RingGate} of each gaining queue
- *       holds newer messages. If a queue refuses a message because its route is outdated, the publisher's
+ *       holds the newer messages of those keys. If a queue refuses a message because its route is outdated, the publisher's
  *       {@link io.jumpmq.broker.fence.RouteFence} resends it.
  *   <li>A retiring queue has left its ring, but its keys take a {@link io.jumpmq.broker.exchange.Detour} through it
  *       until its {@link RetirementWatch} has moved its backlog. While a ring wait protects the queue's messages, its

@@ -7,8 +7,8 @@
  *   <li>The {@link Pager} pages messages out and loads them; its owner only chooses the positions. Each load first
  *       reserves memory from the node's {@link io.jumpmq.broker.flow.MemoryBudget}.
  *   <li>{@link QueueStorage} writes to the log, and counts the messages in memory and those that are paged out.
- *   <li>The {@link Gate} holds newer messages while an ordered ring changes, and exempts them from TTLs and length
- *       limits.
+ *   <li>The {@link Gate} holds the newer messages of the keys that a ring has moved, and exempts them from TTLs and
+ *       length limits.
  * </ul>
  */
 @NullMarked

@@ -98,14 +98,6 @@ public final class KeyLookup {
     }
 
     /**
-     * A lower bound for the positions of ready messages of keys that are not parked; {@link Long#MAX_VALUE} if there
-     * are none.
-     */
-    public long firstUnparkedPosition() {
-        return parts.buckets().firstUnparkedPosition();
-    }
-
-    /**
      * Whether an unsettled delivery probably waits for its turn in a consumer's prefetch: within this period, the
      * consumer has acknowledged an earlier delivery, and it has acknowledged no later one.
      */
