@@ -217,7 +217,7 @@ final class KeyedWorkStory extends Story {
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(dice.pick(List.of(0, 5, 30)), 0, 0));
         nodes.startShovels();
         ClusteredNode first = cluster.nodes().get(0);
-        ring.declare(first);
+        ring.declare(first, seed % 3 != 0);
         retirementChanges.declare(first);
         cluster.run(500);
         shovels.declare(first);
@@ -429,6 +429,7 @@ final class KeyedWorkStory extends Story {
             counts.add("runs in order");
             counts.add("retired messages in order", ring.retiredMessages());
             for (String event : List.of(
+                    RingOperator.BARE_RINGS,
                     "binds of a retiring queue",
                     "unbinds during a retirement",
                     "retiring leaders that woke up replaced",

@@ -42,6 +42,7 @@ class KeyedWorkStoryTest {
             "reports of paused by a new leader",
             "reports of outage by a new leader",
             "pairs in order",
+            RingOperator.BARE_RINGS + " in order",
             "retired messages in order",
             "retirements after a ring change without consumers",
             "retiring leaders that woke up replaced in order",
@@ -157,6 +158,7 @@ class KeyedWorkStoryTest {
     private static final List<String> WAIT_EVENTS = List.of(
             WaitInvariants.LEAVES,
             WaitInvariants.LEAVES_AFTER_WAITING,
+            WaitInvariants.STAYS,
             WaitInvariants.IS_REPORTED,
             WaitInvariants.IS_INHERITED,
             "late messages with the verdict behind",

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.broker.queue.port.KeyOperations;
@@ -24,9 +26,12 @@ import java.util.stream.Stream;
 
 /**
  * A seeded simulation of an ordered ring on three whole brokers. Its weights change while clients of all nodes publish,
- * consume and requeue, keys are delayed and paused, and nodes crash, lag and are partitioned. In the end every
- * confirmed message must have been first processed after all earlier ones of its channel and key, and no ring wait may
- * remain.
+ * consume and requeue, keys are delayed and paused, and nodes crash, lag and are partitioned. Two invariants hold:
+ *
+ * <ul>
+ * <li>Every confirmed message is first processed after all earlier ones of its channel and key, and no ring wait remains.
+ * <li>While queues wait for one whose consumers process nothing, the keys that have not moved are processed at once.
+ * </ul>
  */
 final class OrderedRingStory extends Story {
     private static final List<String> QUEUES = List.of("a", "b", "c", "d");
@@ -35,6 +40,25 @@ final class OrderedRingStory extends Story {
     private static final int MAX_UNANSWERED = 12;
     private static final int MAX_BACKLOG = 60;
 
+    private static final int PROBES = 24;
+
+    /** A key that has not moved is processed within this time, which is far below that of a timeout. */
+    private static final long PROBE_MILLIS = 5_000;
+
+    /** What the application has declared. */
+    private enum Declared {
+        /** The ring has no argument, and each queue is elastic or has a single active consumer. */
+        QUEUES,
+        /**
+         * Neither the ring nor a queue has any argument. Each queue has one consumer, and no node fails, because the queue could
+         * not tell a consumer's successor from a competitor.
+         */
+        NOTHING,
+        /** As {@link #QUEUES}, with {@code x-ordered} and no timeout. */
+        RING_AND_QUEUES
+    }
+
+    private final Declared declared;
     private final ReplicatedCluster cluster;
     private final List<RingClient> allPublishers = new ArrayList<>();
     private final Map<ClusteredNode, RingClient> publishers = new LinkedHashMap<>();
@@ -52,13 +76,18 @@ final class OrderedRingStory extends Story {
 
     OrderedRingStory(long seed) {
         super(seed);
+        declared = Declared.values()[Math.floorMod(seed - 1, Declared.values().length)];
         cluster = new ReplicatedCluster(random.split(), ledger, counts, this::trace);
     }
 
     @Override
     protected void run() throws IOException {
         declare();
+        int probeStep = random.nextInt(STEPS);
         for (int i = 0; i < STEPS; i++) {
+            if (i == probeStep) {
+                probeKeysThatStay();
+            }
             step(pick(cluster.nodes()), pick(cluster.nodes()));
             for (int ticks = random.nextInt(oneIn(10) ? 150 : 10); ticks > 0; ticks--) {
                 publish();
@@ -67,21 +96,83 @@ final class OrderedRingStory extends Story {
             }
             cluster.brokers.runPartly(random.nextInt(40));
         }
+        finishAll();
+        allPublishers.forEach(this::checkOrder);
+        assertThat(cluster.nodes().get(0).broker().vhost().ringWaits().lostOrders(RingClient.RING))
+                .isEmpty();
+    }
+
+    private void finishAll() throws IOException {
         cluster.faults.healAll();
         slowQueue = "";
         cluster.await("all messages are processed, and all gates are open", () -> {
             consume();
             QUEUES.forEach(queue -> act(queue, Action.RESUME));
-            return isFinished();
+            return isFinished() && consumers.size() == QUEUES.size() * consumersPerQueue();
         });
-        allPublishers.forEach(this::checkOrder);
+    }
+
+    private int consumersPerQueue() {
+        return declared == Declared.NOTHING ? 1 : 2;
+    }
+
+    /** Takes a queue with a backlog off the ring, and leaves it slow for the next steps. */
+    private void probeKeysThatStay() throws IOException {
+        finishAll();
+        ClusteredNode node = pick(cluster.nodes());
+        cluster.command(node, RingCatalogCommands.setWeights(QUEUES, queue -> 2));
+        finishAll();
+        slowQueue = pick(QUEUES);
+        RingClient prober = new RingClient(node.broker(), ++connections);
+        allPublishers.add(prober);
+        Map<String, String> before = publishProbes(prober, node);
+        cluster.command(node, RingCatalogCommands.setWeights(List.of(slowQueue), queue -> 0));
+        Map<String, String> after = publishProbes(prober, node);
+        pick(cluster.nodes()).broker().pageOut();
+
+        List<String> staying = prober.confirmed.tailMap((long) PROBES, false).values().stream()
+                .filter(message -> before.get(keyOf(message)).equals(after.get(keyOf(message))))
+                .toList();
+        cluster.await("the keys that have not moved are processed", PROBE_MILLIS, () -> {
+            consume();
+            return processed.keySet().containsAll(staying);
+        });
+        boolean isAwaited = !node.broker().vhost().ringWaits().all().isEmpty();
+        counts.add("keys that stayed during a wait", isAwaited ? staying.size() : 0);
+    }
+
+    /** Publishes a message for each of the same keys, and returns the queues of those. */
+    private Map<String, String> publishProbes(RingClient prober, ClusteredNode node) {
+        ConsistentHashRouter ring = Rings.require(node.broker().vhost(), RingClient.RING);
+        Map<String, String> queues = new HashMap<>();
+        for (int number = 0; number < PROBES; number++) {
+            String key = "p" + number;
+            prober.publish(key, key + " " + ++published);
+            queues.put(
+                    key, ring.destinationOf(ring.hash(key.getBytes(UTF_8)), 0).name());
+        }
+        cluster.await("the probes are answered", () -> {
+            consume();
+            prober.listen();
+            return prober.unanswered() == 0;
+        });
+        return queues;
+    }
+
+    private static String keyOf(String message) {
+        return message.substring(0, message.indexOf(' '));
     }
 
     private void declare() throws IOException {
         cluster.start(3, node -> {});
         cluster.brokers.network().faults(new SimulatedNetwork.Faults(pick(List.of(0, 5, 30)), 0, 0));
         ClusteredNode first = cluster.nodes().get(0);
-        cluster.command(first, RingCatalogCommands.declareRing(first.broker(), 0));
+        counts.add("runs that declare " + declared);
+        cluster.command(
+                first,
+                declared == Declared.RING_AND_QUEUES
+                        ? RingCatalogCommands.declareRing(first.broker(), 0)
+                        : RingCatalogCommands.declareRing(first.broker(), Map.of()));
         for (String queue : QUEUES) {
             Map<String, Object> arguments = new HashMap<>();
             arguments.put(oneIn(2) ? "x-elastic" : "x-single-active-consumer", true);
@@ -91,10 +182,13 @@ final class OrderedRingStory extends Story {
                         Map.of("x-delayed-retry-type", "all", "x-delayed-retry-min", 50, "x-delayed-retry-max", 400));
             }
             ClusteredNode home = pick(cluster.nodes());
-            cluster.command(home, RingCatalogCommands.declareQueue(home.broker(), queue, arguments));
+            cluster.command(
+                    home,
+                    RingCatalogCommands.declareQueue(
+                            home.broker(), queue, declared == Declared.NOTHING ? Map.of() : arguments));
         }
         cluster.command(first, RingCatalogCommands.setWeights(QUEUES, queue -> 1));
-        cluster.run(500);
+        finishAll();
     }
 
     private void step(ClusteredNode node, ClusteredNode other) throws IOException {
@@ -103,7 +197,7 @@ final class OrderedRingStory extends Story {
             return;
         }
         countNewLeaders(node);
-        switch (random.nextInt(28)) {
+        switch (random.nextInt(declared == Declared.NOTHING ? 4 : 0, 28)) {
             case 0 -> crash(node);
             case 1 -> cluster.faults.isolate(node);
             case 2 -> cluster.faults.cut(node, other);
@@ -194,7 +288,7 @@ final class OrderedRingStory extends Story {
     }
 
     /**
-     * Keeps two consumers on each queue, and lets each settle a delivery. Their prefetch is 1, so that a requeue
+     * Keeps its consumers on each queue, and lets each settle a delivery. Their prefetch is 1, so that a requeue
      * reorders nothing.
      */
     private void consume() {
@@ -203,7 +297,7 @@ final class OrderedRingStory extends Story {
         consumers.keySet().removeIf(client -> !client.isOpen());
         String wanted = pick(QUEUES);
         ClusteredNode node = pick(cluster.nodes());
-        if (node.hasBegun() && Collections.frequency(consumers.values(), wanted) < 2) {
+        if (node.hasBegun() && Collections.frequency(consumers.values(), wanted) < consumersPerQueue()) {
             consumers.put(new RingClient(node.broker(), ++connections).consume(wanted, 1), wanted);
         }
         consumers.forEach((consumer, queue) -> {
@@ -238,7 +332,7 @@ final class OrderedRingStory extends Story {
         Map<String, String> lastByKey = new HashMap<>();
         for (String message : publisher.confirmed.values()) {
             counts.add("confirms");
-            String earlier = lastByKey.put(message.substring(0, message.indexOf(' ')), message);
+            String earlier = lastByKey.put(keyOf(message), message);
             assertThat(processed.getOrDefault(earlier, -1))
                     .as("%s has overtaken %s", message, earlier)
                     .isLessThan(processed.get(message));

@@ -9,8 +9,15 @@ import org.junit.jupiter.api.Test;
 
 /** Runs {@link OrderedRingStory} for many seeds. */
 class OrderedRingStoryTest {
-    private static final List<String> EVENTS =
-            List.of("confirms", "ring changes", "requeues", "pauses", "crashes", "cuts", "new leaders behind a gate");
+    private static final List<String> EVENTS = List.of(
+            "confirms",
+            "ring changes",
+            "requeues",
+            "pauses",
+            "crashes",
+            "cuts",
+            "new leaders behind a gate",
+            "keys that stayed during a wait");
 
     @Test
     @Tag("story")

@@ -22,6 +22,10 @@ final class RingCatalogCommands {
         return declareExchange(node, RING, "x-consistent-hash", arguments);
     }
 
+    static Command declareRing(SimulatedNode node, Map<String, Object> arguments) {
+        return declareExchange(node, RING, "x-consistent-hash", FieldTable.of(arguments));
+    }
+
     static Command declareExchange(SimulatedNode node, String name, String type) {
         return declareExchange(node, name, type, FieldTable.EMPTY);
     }

@@ -87,6 +87,10 @@ final class RingClient implements SimulatedClient.Listener {
         peer.send(1, new Method.BasicGet(queue, false));
     }
 
+    void delete(String queue) {
+        peer.send(1, new Method.QueueDelete(queue, false, false, false));
+    }
+
     /** The bodies of its unsettled deliveries. */
     List<String> held() {
         return List.copyOf(held.values());
@@ -97,6 +101,13 @@ final class RingClient implements SimulatedClient.Listener {
         Map.Entry<Long, String> first = held.pollFirstEntry();
         peer.send(1, new Method.BasicAck(first.getKey(), false));
         return first.getValue();
+    }
+
+    /** Acknowledges its newest delivery, and so passes the others. Returns the body. */
+    String ackNewest() {
+        Map.Entry<Long, String> last = held.pollLastEntry();
+        peer.send(1, new Method.BasicAck(last.getKey(), false));
+        return last.getValue();
     }
 
     void requeue() {

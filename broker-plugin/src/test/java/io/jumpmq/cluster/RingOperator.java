@@ -26,6 +26,7 @@ import java.util.Map;
 /** Declares the ring of a {@link KeyedWorkStory} and its queues, and changes, retires and deletes them. */
 final class RingOperator {
     static final List<String> QUEUES = List.of("a", "b", "c", "d");
+    static final String BARE_RINGS = "rings without arguments";
 
     private final WorkPlan plan;
     private final Dice dice;
@@ -51,12 +52,16 @@ final class RingOperator {
         this.keepsOrder = plan.isOrdered() && plan.timeoutMillis() == 0;
     }
 
-    void declare(ClusteredNode node) {
-        cluster.command(
-                node,
-                plan.isOrdered()
-                        ? RingCatalogCommands.declareRing(node.broker(), plan.timeoutMillis())
-                        : RingCatalogCommands.declareExchange(node.broker(), RING, "x-consistent-hash"));
+    /** @param isBare whether an ordered ring without a timeout gets no argument at all, instead of a timeout of 0 */
+    void declare(ClusteredNode node, boolean isBare) {
+        if (!plan.isOrdered()) {
+            cluster.command(node, RingCatalogCommands.declareRing(node.broker(), Map.of("x-ordered", false)));
+        } else if (isBare && plan.timeoutMillis() == 0) {
+            counts.add(BARE_RINGS);
+            cluster.command(node, RingCatalogCommands.declareRing(node.broker(), Map.of()));
+        } else {
+            cluster.command(node, RingCatalogCommands.declareRing(node.broker(), plan.timeoutMillis()));
+        }
         Map<String, Object> quorum = Map.of("x-queue-type", "quorum", "x-delivery-limit", -1);
         cluster.command(node, RingCatalogCommands.declareQueue(node.broker(), WorkLedger.DEAD_LETTERS, quorum));
         QUEUES.forEach(this::declareQueue);

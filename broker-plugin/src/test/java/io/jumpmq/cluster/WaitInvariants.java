@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  * <li>a delivery of the same bucket is unsettled, or the node lacks memory for keys and one of that bucket is parked;
  * <li>{@link Capacities#lines} is small, and keys that wait for those reasons may take the tenant's whole share of the lines,
  *     or all lines that the tenants without a number share;
- * <li>the queue waits for a change of the ring;
+ * <li>the queue waits for a change of the ring that has moved this key, or lacks room to park the moved keys;
  * <li>the queue has no leader, a node is down and not yet declared so, or another fault has lasted within the last 8 s.
  * </ul>
  *
@@ -72,6 +72,7 @@ import java.util.stream.Stream;
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";
     static final String LEAVES_AFTER_WAITING = "checks that a healthy key leaves, after 3 s";
+    static final String STAYS = "checks that a key which has not moved leaves during a ring wait";
     static final String IS_REPORTED = "checks that a late message is reported";
     static final String BESIDE_BACK_OFF = "checks of an inherited backlog beside a back-off";
     static final String IS_INHERITED = "checks that an inherited backlog is reported";
@@ -197,7 +198,8 @@ final class WaitInvariants {
             boolean hasRoom = hasRoom();
             List<String> holding = holdingKeys();
             Set<Integer> heldBuckets = holding.stream().map(this::bucketOf).collect(Collectors.toSet());
-            Predicate<Job> isHeld = job -> heldBuckets.contains(bucketOf(job.key)) || isTenantHeld(job);
+            Predicate<Job> isHeld =
+                    awaitsRing().or(job -> heldBuckets.contains(bucketOf(job.key)) || isTenantHeld(job));
             Predicate<Job> isExcused = isHeld.or(lackOfLines(holding, isHeld));
             Predicate<Job> isHeldOrTried = isHeld.or(this::awaitsTrial);
             Predicate<Job> isSuspended = isHeldOrTried.or(lackOfLines(holding, isHeldOrTried));
@@ -208,6 +210,7 @@ final class WaitInvariants {
                 } else if (hasRoom && !isSuspended.test(job)) {
                     key.neglectedMillis += passedMillis;
                     counts.add(key.neglectedMillis < LONG_WAIT_MILLIS ? LEAVES : LEAVES_AFTER_WAITING);
+                    counts.add(STAYS, isAwaiting() ? 1 : 0);
                     if (key.neglectedMillis > BOUND_MILLIS) {
                         throw new AssertionError(
                                 job + " stays in " + queue.name() + " although consumers have had room for "
@@ -238,8 +241,24 @@ final class WaitInvariants {
 
         private boolean isQueueHeld() {
             return waiting.pause.mayLast(nowMillis)
-                    || isAt(queue.settings().limits(), unsettled.stream(), waiting::deliveredMillis)
-                    || !node.broker().vhost().ringWaits().awaitedBy(queue.id()).isEmpty();
+                    || isAt(queue.settings().limits(), unsettled.stream(), waiting::deliveredMillis);
+        }
+
+        private boolean isAwaiting() {
+            return !node.broker().vhost().ringWaits().awaitedBy(queue.id()).isEmpty();
+        }
+
+        /** A test of whether a job may wait for its key's old queue, or because there is no room to park the keys that do. */
+        private Predicate<Job> awaitsRing() {
+            Predicate<String> moved = MovedKeys.awaitedBy(node.broker().vhost(), queue);
+            Predicate<Job> hasMoved = job -> moved.test(Job.routingKeyOf(job.key, plan));
+            long movedKeys = waiting.waitingKeys.stream()
+                    .map(WaitingJobs.Key::oldest)
+                    .filter(hasMoved)
+                    .count();
+            boolean holdsAll = isAwaiting()
+                    && (plan.lacksKeyMemory() || movedKeys > plan.capacities().waitingKeys());
+            return holdsAll ? job -> true : hasMoved;
         }
 
         private boolean isTenantHeld(Job job) {

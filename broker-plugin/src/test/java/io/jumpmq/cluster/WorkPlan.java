@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param wakesEarly whether a stalled leader or worker may wake while the others are still replacing it
  * @param protectsOrder whether the run avoids the settings and operations that give up the ring's order. Other runs
  *     nearly always give it up somewhere, and then cannot check it
- * @param isOrdered whether the ring is ordered. Only a ring that is not can have an exchange as a destination
- * @param timeoutMillis the timeout of the ring's waits; 0 for none
+ * @param isOrdered whether the ring is ordered. Only a ring that is not gets an exchange as a destination
+ * @param timeoutMillis the timeout of the ring's waits. With 0, the ring has none, or no argument at all
  * @param retiresAbandonedQueues whether the ring has the policy key {@code retire-after}, which retires queues without
  *     consumers. If so, a queue whose consumers are redeployed gets no new ones until the next deployment
  * @param hasIncidents whether the ring has a {@linkplain WorkQueue#STANDARD standard queue}, which {@link
