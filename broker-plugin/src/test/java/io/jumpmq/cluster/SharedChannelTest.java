@@ -178,7 +178,7 @@ class SharedChannelTest {
 
         assertThat(kinds("c")).containsExactly("behind warning");
         assertThat(text("c"))
-                .contains("with a prefetch limit of 250", "A low prefetch limit")
+                .contains("may prefetch 250 from", "A low prefetch limit")
                 .doesNotContain("stop it", "restart");
         assertThat(leader("c").keys().figures().stuckKeys()).isZero();
         work(50, 1);
@@ -193,7 +193,7 @@ class SharedChannelTest {
         work(6, 25);
 
         assertNothingHung();
-        assertThat(text("a")).contains("with a prefetch limit of 1").doesNotContain("A low prefetch limit");
+        assertThat(text("a")).contains("may prefetch 1 from").doesNotContain("A low prefetch limit");
     }
 
     @Test

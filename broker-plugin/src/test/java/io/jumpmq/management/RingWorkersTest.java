@@ -16,6 +16,7 @@ import io.jumpmq.management.http.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -120,6 +121,49 @@ class RingWorkersTest extends BrokerScene {
                 .isEqualTo(get(path("rings")).path("workers"));
         assertThat(run("ring check orders")).contains("orders is sound").doesNotContain("Note");
         assertThat(get("problems").path("problems")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x-consistent-hash", "x-modulus-hash"})
+    void thePolicySpreadsQueuesThatWereDeclaredWithoutASingleActiveConsumer(String type) throws Exception {
+        Channel channel = connect("guest", "publisher");
+        channel.exchangeDeclare(ring, type, true);
+        for (String queue : QUEUES) {
+            channel.queueDeclare(queue, true, false, false, Map.of());
+            channel.queueBind(queue, ring, "1");
+        }
+        startTwoWorkers();
+        assertThat(statuses()).containsOnlyKeys("up");
+
+        setPolicy("spread", "^orders$", "'definition':{'spread-consumers':true}");
+
+        await().untilAsserted(() -> {
+            assertThat(statuses()).containsOnlyKeys("single_active", "waiting");
+            assertThat(statuses().get("single_active").values()).containsExactly(2L, 2L);
+        });
+        assertThat(get("policies/%2F/spread").has("warning")).isFalse();
+    }
+
+    /** For each activity status, the number of consumers of each connection. */
+    private Map<String, Map<String, Long>> statuses() {
+        return get("consumers")
+                .valueStream()
+                .collect(Collectors.groupingBy(
+                        consumer -> consumer.path("activity_status").asText(),
+                        Collectors.groupingBy(
+                                consumer -> consumer.at("/channel_details/connection_name")
+                                        .asText(),
+                                Collectors.counting())));
+    }
+
+    @Test
+    void thePolicyHasAWarningOnAnotherTypeOfExchange() throws Exception {
+        connect("guest", "publisher").exchangeDeclare(ring, "topic", true);
+
+        setPolicy("spread", "^orders$", "'definition':{'spread-consumers':true}");
+
+        assertThat(get("policies/%2F/spread").path("warning").asText())
+                .startsWith("spread-consumers has no effect on the topic exchange 'orders', because");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.jumpmq.broker.catalog;
 
 import io.jumpmq.broker.catalog.SettingRule.Fit;
 import io.jumpmq.broker.exchange.ConsistentHashExchange;
+import io.jumpmq.broker.exchange.ModulusHashExchange;
 import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.broker.queue.settings.RetrySettings;
 import io.jumpmq.value.FieldTable;
@@ -34,8 +35,8 @@ public final class IgnoredSettings {
             .collect(Collectors.toUnmodifiableSet());
 
     /** A plugin's type may read any argument, so only the arguments of these types are checked. */
-    private static final Set<String> BUILT_IN_TYPES =
-            Set.of("direct", "fanout", "topic", "headers", "x-random", "x-modulus-hash", ConsistentHashExchange.NAME);
+    private static final Set<String> BUILT_IN_TYPES = Set.of(
+            "direct", "fanout", "topic", "headers", "x-random", ModulusHashExchange.NAME, ConsistentHashExchange.NAME);
 
     private interface Rule {
         @Nullable String whyIgnored(String key);
@@ -63,7 +64,7 @@ public final class IgnoredSettings {
         List<IgnoredSetting> ignored = ofExchange(exchange.type(), exchange.routingType(), exchange.arguments());
         ignored.addAll(ofArguments(
                 exchange.arguments(),
-                name -> exchange.hasRing() && RingSettings.ARGUMENTS.contains(name)
+                name -> settingsOf(exchange.routingType()).contains(name)
                         ? RingSettings.whyIgnored(
                                 withoutPrefix(name), exchange.arguments().get(name), exchange)
                         : null));
@@ -104,9 +105,18 @@ public final class IgnoredSettings {
         }
         if (routingType.equals(ConsistentHashExchange.NAME)) {
             known.addAll(ConsistentHashExchange.ARGUMENTS);
-            known.addAll(RingSettings.ARGUMENTS);
         }
+        known.addAll(settingsOf(routingType));
         return ofArguments(arguments, name -> BUILT_IN_TYPES.contains(routingType) ? unsupported(name, known) : null);
+    }
+
+    /** The {@link RingSettings} that an exchange of this type takes from its arguments. */
+    private static List<String> settingsOf(String routingType) {
+        return switch (routingType) {
+            case ConsistentHashExchange.NAME -> RingSettings.ARGUMENTS;
+            case ModulusHashExchange.NAME -> List.of(RingSettings.argument(RingSettings.SPREAD_CONSUMERS));
+            default -> List.of();
+        };
     }
 
     /** The arguments of a binding that play no part in routing. */

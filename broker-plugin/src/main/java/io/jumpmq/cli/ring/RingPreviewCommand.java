@@ -56,7 +56,7 @@ final class RingPreviewCommand implements Callable<Integer> {
                 new WeightChange.Request(RingArguments.weights(wanted.weights()), minimal, false);
         if (file != null) {
             PinnedRing before = RingFile.readWithPins(file);
-            WeightChange change = request.ofFile(file, before.state(), console);
+            WeightChange change = request.ofFile(before.state(), console);
             console.print(
                     RingReport.planOfFile(file.toString(), change, before.pinsAfter(change.weights(), false), format));
             return ExitCodes.OK;

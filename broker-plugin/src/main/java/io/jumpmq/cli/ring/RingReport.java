@@ -150,7 +150,7 @@ public final class RingReport {
         for (KeyTraffic.HotKey hot : ring.keys().hotKeys()) {
             text.append(String.format(
                     Locale.ROOT,
-                    "hot key       %s: %s of all messages, to %s%n",
+                    "hot key       %s: %s of recent messages, to %s%n",
                     label(hot.key()),
                     percent(hot.share()),
                     hot.destinationName().map(RingReport::shownDestination).orElse("")));

@@ -7,7 +7,6 @@ import io.jumpmq.management.api.rings.MinimalChange;
 import io.jumpmq.management.api.rings.MinimalReport;
 import io.jumpmq.ring.RingPlan;
 import io.jumpmq.ring.RingState;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +36,7 @@ final class WeightChange {
      * @param pins whether the resulting weights will be pinned
      */
     record Request(Map<String, Integer> named, boolean isMinimal, boolean pins) {
-        WeightChange ofFile(Path file, RingState<String> ring, Console console) {
+        WeightChange ofFile(RingState<String> ring, Console console) {
             if (!isMinimal) {
                 return unscaled(ring, console);
             }

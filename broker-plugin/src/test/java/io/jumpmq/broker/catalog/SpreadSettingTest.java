@@ -108,6 +108,7 @@ class SpreadSettingTest {
         bind("modulus", DestinationKind.QUEUE, "twice", 6);
 
         assertThat(weights(modulus)).isEqualTo(Map.of("once", 1, "twice", 2));
+        assertThat(ignoredOn(modulus)).isEmpty();
     }
 
     @Test

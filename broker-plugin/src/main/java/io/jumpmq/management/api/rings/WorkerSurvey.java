@@ -50,7 +50,7 @@ final class WorkerSurvey {
         this.bucketCount = ring.bucketCount();
         ring.weights()
                 .forEach((member, weight) -> queuesOf(member, queues)
-                        .filter(queue -> queue.settings().singleActiveConsumer() && !queue.isElastic())
+                        .filter(queue -> queue.hasSingleActiveConsumer())
                         .forEach(queue -> weights.merge(queue, weight, Integer::sum)));
         this.spread = weights.keySet().stream()
                 .filter(queues::isSpread)

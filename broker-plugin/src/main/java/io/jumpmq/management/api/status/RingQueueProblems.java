@@ -175,8 +175,8 @@ public final class RingQueueProblems {
         int limit = status.prefetch().getAsInt();
         return "Its consumer works through the messages of several queues on one channel, "
                 + (limit == 0
-                        ? "without a prefetch limit."
-                        : String.format(Locale.ROOT, "with a prefetch limit of %,d for each.", limit));
+                        ? "and has no prefetch limit."
+                        : String.format(Locale.ROOT, "and may prefetch %,d from this one.", limit));
     }
 
     private String waited(LateMessage late) {
