@@ -3,12 +3,18 @@ package io.jumpmq.session.amqp091;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
+import io.jumpmq.broker.queue.window.ChannelWindow;
 import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.HeldDeliveries;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery that waits for its acknowledgement. */
-record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliveries.Hold hold)
+record Unacked(
+        Source source,
+        Delivery delivery,
+        long deliveredMillis,
+        HeldDeliveries.Hold hold,
+        ChannelWindow.@Nullable Sent inWindow)
         implements DeliveryTimeouts.Timed {
     /** The recipient of a delivery: a consumer, or a basic.get. */
     interface Source extends DeliveryTimeouts.Recipient {
@@ -26,7 +32,7 @@ record Unacked(Source source, Delivery delivery, long deliveredMillis, HeldDeliv
     private record TakenBack(QueueRecord queueRecord, QueuePort queue) implements Source {}
 
     Unacked takenBack() {
-        return new Unacked(new TakenBack(queue(), port()), delivery, deliveredMillis, hold);
+        return new Unacked(new TakenBack(queue(), port()), delivery, deliveredMillis, hold, null);
     }
 
     QueueRecord queue() {

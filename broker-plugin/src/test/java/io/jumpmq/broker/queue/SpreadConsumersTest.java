@@ -270,6 +270,19 @@ class SpreadConsumersTest {
         assertThat(busy.done).isGreaterThan(125 * 49L);
     }
 
+    /** The last queues' deliveries wait in the line for longer than a first pause waits for a consumer with room. */
+    @Test
+    void aPauseLastsWhileTheWorkerIsBusyWithItsOtherQueues() {
+        Worker first = scene.connect();
+        first.prefetch = 0;
+        first.jobMillis = 50;
+        first.subscribe(scene.queues);
+        scene.run(500);
+        scene.start(3);
+        scene.run(6_000);
+        assertThat(scene.shares()).containsOnly(12);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 50", "16, 50", "1, 1000", "16, 1000"})
     void aWorkerThatAcknowledgesInBatchesWaitsOnlyForItsFirstBatch(int queues, int batch) {

@@ -60,14 +60,13 @@ final class SpreadScene {
         }
     }
 
-    private record Job(Feed from, long tag, Delivery delivery) {}
+    private record Job(Feed from, ChannelWindow.Sent sent, Delivery delivery) {}
 
     /** One thread of a worker, with its channel. */
     private static final class Handler {
         final ChannelWindow window = new ChannelWindow();
         final Deque<Job> buffer = new ArrayDeque<>();
         final List<Job> unacknowledged = new ArrayList<>();
-        long lastTag;
         long busyMillis;
         long done;
     }
@@ -107,8 +106,7 @@ final class SpreadScene {
         @Override
         public void deliver(QueueConsumer to, Delivery delivery) {
             check(test, consumer, delivery);
-            Job job = new Job(this, ++handler.lastTag, delivery);
-            handler.window.delivered(share, job.tag, now);
+            Job job = new Job(this, handler.window.delivered(share, now), delivery);
             worker.inFlight.add(
                     () -> test.queue.written(consumer, delivery.message().footprint(), now));
             if (worker.isCountdown.test(++worker.received)) {
@@ -197,7 +195,7 @@ final class SpreadScene {
         }
 
         private void acknowledge(Job job) {
-            job.from.handler.window.settled(job.from.share, job.tag, now);
+            job.from.handler.window.settled(job.from.share, job.sent, now);
             job.from.test.queue.acknowledge(job.delivery, now);
         }
 

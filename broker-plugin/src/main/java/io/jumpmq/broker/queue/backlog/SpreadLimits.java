@@ -13,7 +13,7 @@ public record SpreadLimits(long steadyMillis, long stallMillis, int pairs, int r
 
     /** How long a queue stays with its worker after another has joined. The new worker is idle meanwhile. */
     public long joinMillis() {
-        return steadyMillis / 10;
+        return steadyMillis / 30;
     }
 
     /** Failed hand-overs double {@link #stallMillis} up to this time. */

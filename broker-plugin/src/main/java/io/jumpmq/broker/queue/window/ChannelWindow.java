@@ -1,10 +1,9 @@
 package io.jumpmq.broker.queue.window;
 
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One {@link DeliveryWindow} for all consumers of a channel whose queues a ring spreads. A hand-over waits until the client has worked
@@ -80,13 +79,11 @@ public final class ChannelWindow {
         }
     }
 
-    private record Sent(int number, int numberInShare, int depth, long millis) {}
+    /** What the window knows of one unsettled delivery. */
+    public record Sent(int number, int numberInShare, int depth, long millis) {}
 
     private final AckPattern pattern = new AckPattern();
     private final DeliveryWindow window = new DeliveryWindow(pattern, 0);
-
-    /** By delivery tag. */
-    private final Map<Long, Sent> sent = new HashMap<>(0);
 
     /** The shares that have a limit and unsettled deliveries. */
     private final Set<Share> busy = new LinkedHashSet<>(0);
@@ -95,25 +92,29 @@ public final class ChannelWindow {
     private int unsettled;
     private long lastLatencyMillis;
 
-    /** Notes a delivery that needs a settlement. */
-    public void delivered(Share share, long tag, long nowMillis) {
+    /** Notes a delivery that needs a settlement. Returns what {@link #settled} needs, which is null if the window does not apply. */
+    public @Nullable Sent delivered(Share share, long nowMillis) {
         followPolicy(share);
-        share.unsettled++;
-        if (share.limit != NO_LIMIT) {
-            if (++unsettled == 1) {
-                pattern.wokeUp(nowMillis + 2 * lastLatencyMillis);
-            }
-            busy.add(share);
-            share.lastNumber = ++delivered;
-            sent.put(tag, new Sent(delivered, ++share.delivered, unsettled, nowMillis));
-            fit(share, nowMillis);
+        if (share.limit == NO_LIMIT) {
+            share.unsettled++;
+            return null;
         }
+        if (++unsettled == 1) {
+            pattern.wokeUp(nowMillis + 2 * lastLatencyMillis);
+        }
+        if (++share.unsettled == 1) {
+            busy.add(share);
+        }
+        share.lastNumber = ++delivered;
+        fit(share, nowMillis);
+        return new Sent(delivered, ++share.delivered, unsettled, nowMillis);
     }
 
     private void followPolicy(Share share) {
         boolean isSpread = share.member.isSpread();
         if (isSpread && share.limit == NO_LIMIT) {
             unsettled += share.unsettled;
+            busy.add(share);
             share.setLimit(share.unsettled + 1);
         } else if (!isSpread && share.limit != NO_LIMIT) {
             unsettled -= share.unsettled;
@@ -123,8 +124,7 @@ public final class ChannelWindow {
     }
 
     /** Notes that a delivery has ended, in whatever way. */
-    public void settled(Share share, long tag, long nowMillis) {
-        Sent delivery = sent.isEmpty() ? null : sent.remove(tag);
+    public void settled(Share share, @Nullable Sent delivery, long nowMillis) {
         if (share.limit == NO_LIMIT) {
             share.unsettled--;
             return;
@@ -154,11 +154,16 @@ public final class ChannelWindow {
         }
         List.copyOf(busy).forEach(this::followPolicy);
         window.widenIfSilent(unsettled, unsettled + Math.max(SILENT_STEP, unsettled / 4), nowMillis);
+        // While the client works on other deliveries, more room would make a queue take its hand-over for stalled.
+        boolean isWaiting = !pattern.hasAcknowledgedSince(nowMillis - AckPattern.SILENT_MILLIS);
         for (Share share : busy) {
-            if (pattern.hasPassed(share.lastNumber)) {
+            boolean isPassed = pattern.hasPassed(share.lastNumber);
+            if (isPassed) {
                 share.passed = share.unsettled;
             }
-            fit(share, nowMillis);
+            if (isPassed || isWaiting) {
+                fit(share, nowMillis);
+            }
         }
     }
 

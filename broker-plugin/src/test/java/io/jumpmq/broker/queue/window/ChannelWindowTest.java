@@ -2,8 +2,8 @@ package io.jumpmq.broker.queue.window;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The shares of a channel's window. {@code SpreadConsumersTest} checks the effect on whole rings. */
@@ -11,11 +11,10 @@ class ChannelWindowTest {
     private final ChannelWindow window = new ChannelWindow();
     private boolean isPolicyOn = true;
     private long now = 1_000_000;
-    private long lastTag;
 
     private final class Consumer implements ChannelWindow.Member {
         final ChannelWindow.Share share = new ChannelWindow.Share(this);
-        final Deque<Long> held = new ArrayDeque<>();
+        final List<ChannelWindow.Sent> held = new ArrayList<>();
         int changes;
 
         @Override
@@ -29,12 +28,11 @@ class ChannelWindowTest {
         }
 
         void deliver() {
-            held.add(++lastTag);
-            window.delivered(share, lastTag, now);
+            held.add(window.delivered(share, now));
         }
 
         void settle() {
-            window.settled(share, held.remove(), now);
+            window.settled(share, held.remove(0), now);
         }
 
         /** Delivers as much as the share allows, and returns how many deliveries it holds. */
