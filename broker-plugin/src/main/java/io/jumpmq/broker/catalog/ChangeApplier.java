@@ -90,6 +90,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         queue.attach(observer.queueDeclared(queue));
         vhost.countIdSource(queue.settings(), 1);
         vhost.queues.put(declared.name(), queue);
+        vhost.holdingQueues.addAndGet(queue.isHolding() ? 1 : 0);
         catalog.declared(queue);
         String delayed = queue.delayedExchange();
         ExchangeRecord exchange = delayed == null ? null : vhost.exchange(delayed);
@@ -233,6 +234,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         QueueRecord queue = vhost(deleted.vhost(), deleted).queues.remove(deleted.name());
         if (queue != null) {
             catalog.deleted(queue);
+            vhost(deleted.vhost(), deleted).holdingQueues.addAndGet(queue.isHolding() ? -1 : 0);
             vhost(deleted.vhost(), deleted).countIdSource(queue.settings(), -1);
             vhost(deleted.vhost(), deleted).ringWaits().deleted(queue);
             vhost(deleted.vhost(), deleted).ringWeights().deleted(DestinationKind.QUEUE, deleted.name());

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -59,6 +60,9 @@ public final class VirtualHost {
     volatile @Nullable ExchangeRecord deliveryExchange;
 
     public final Map<String, QueueRecord> queues = new ConcurrentHashMap<>();
+
+    /** The number of {@link #queues} that are not {@linkplain #ordinaryQueues ordinary}. */
+    final AtomicInteger holdingQueues = new AtomicInteger();
 
     VirtualHost(String name) {
         this.name = name;
@@ -177,8 +181,7 @@ public final class VirtualHost {
         return exchanges().stream()
                 .anyMatch(exchange -> selection.test(exchange)
                         && exchange.router() instanceof ConsistentHashRouter ring
-                        && ring.state().weights().keySet().stream()
-                                .anyMatch(member -> queue.equals(member.destination())));
+                        && ring.destinations().contains(queue));
     }
 
     public VhostLimits limits() {
@@ -319,6 +322,10 @@ public final class VirtualHost {
     /** The queues that clients have declared: all but the holding queues of delayed exchanges. */
     public Stream<QueueRecord> ordinaryQueues() {
         return queues.values().stream().filter(queue -> !queue.isHolding());
+    }
+
+    public int ordinaryQueueCount() {
+        return Math.max(0, queues.size() - holdingQueues.get());
     }
 
     public Collection<ExchangeRecord> exchanges() {

@@ -19,11 +19,14 @@ import io.jumpmq.ring.RingSnapshot;
 import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.math.BigInteger;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -153,9 +156,9 @@ public final class ConsistentHashExchange implements ExchangeType {
 
         /**
          * The {@link RingMember} of each destination on the ring. A destination keeps the same object, and so its
-         * counters, across ring changes. Only the catalog's loop uses it.
+         * counters, across ring changes. Only the catalog's loop changes it.
          */
-        private final Map<Destination, RingMember> members = new HashMap<>();
+        private final Map<Destination, RingMember> members = new ConcurrentHashMap<>();
 
         private final EpochCounter unroutable = new EpochCounter();
         private final LongAdder dropped = new LongAdder();
@@ -236,6 +239,11 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** Its last changes, the newest first. Any thread. */
         public List<RingHistory.Entry> history() {
             return history.entries(ring.state());
+        }
+
+        /** The ring's destinations, in no order and without reading its buckets. Any thread. */
+        public Set<Destination> destinations() {
+            return Collections.unmodifiableSet(members.keySet());
         }
 
         /** The members that its last changes have removed. They may have returned since. Any thread. */

@@ -59,6 +59,7 @@ public final class QueueRegistry {
 
     private final QueueActivity activity = new QueueActivity();
     private final QueueActivity.Reader unreviewed = activity.newReader();
+    private final QueueTotals totals = new QueueTotals(this, activity);
 
     /** The queues that the next {@link #reviewConsumers} must visit even if they stay idle until then. */
     private List<Long> underReview = List.of();
@@ -252,6 +253,12 @@ public final class QueueRegistry {
 
     public QueueActivity activity() {
         return activity;
+    }
+
+    /** The totals of the local queues, brought up to date. */
+    public QueueTotals totals() {
+        totals.update();
+        return totals;
     }
 
     /** Null unless the queue runs on this node. */

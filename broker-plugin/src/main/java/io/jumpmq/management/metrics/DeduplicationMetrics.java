@@ -16,6 +16,7 @@ record DeduplicationMetrics(Node node) {
 
     void addTo(MetricFamilies families) {
         List<QueueRecord> queues = node.broker().catalog().vhosts().stream()
+                .filter(vhost -> !vhost.idSources().isEmpty())
                 .flatMap(vhost -> vhost.queues().stream())
                 .filter(queue -> queue.settings().deduplication().isEnabled()
                         && node.broker().queues().runs(queue))

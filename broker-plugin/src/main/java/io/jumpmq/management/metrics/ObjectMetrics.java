@@ -2,6 +2,8 @@ package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueSums;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.management.stats.Statistics;
@@ -104,10 +106,11 @@ final class ObjectMetrics {
 
     private static void queue(
             MetricFamilies families, QueueRecord queue, boolean coarse, boolean consumers, boolean all) {
-        QueueMetrics metrics = new QueueMetrics(
-                families, List.of(queue.port().figures()), "vhost", queue.vhost(), "queue", queue.name());
+        QueueFigures figures = queue.port().figures();
+        QueueMetrics metrics =
+                new QueueMetrics(families, QueueSums.of(figures), "vhost", queue.vhost(), "queue", queue.name());
         if (all) {
-            metrics.addAll();
+            metrics.addAll(figures.counters().published());
             return;
         }
         if (coarse) {

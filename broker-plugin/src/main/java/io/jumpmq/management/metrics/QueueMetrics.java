@@ -1,19 +1,17 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.queue.stats.QueueFigures;
-import java.util.List;
-import java.util.function.ToLongFunction;
+import io.jumpmq.broker.queue.stats.QueueSums;
 
 /**
- * The metric families for the contents of queues. Each value is a sum over a list of queues: either one queue, with its
+ * The metric families for the contents of queues. Each value is a sum over either one queue, with its
  * labels, or all queues of the node.
  */
 final class QueueMetrics {
     private final MetricFamilies families;
-    private final List<QueueFigures> queues;
+    private final QueueSums queues;
     private final String[] labels;
 
-    QueueMetrics(MetricFamilies families, List<QueueFigures> queues, String... labels) {
+    QueueMetrics(MetricFamilies families, QueueSums queues, String... labels) {
         this.families = families;
         this.queues = queues;
         this.labels = labels;
@@ -21,29 +19,29 @@ final class QueueMetrics {
 
     /** RabbitMQ's group {@code queue_coarse_metrics}. */
     void addCoarse() {
-        gauge("messages_ready", "Messages ready to be delivered", QueueFigures::ready);
-        gauge("messages_unacked", "Messages delivered and not acknowledged", QueueFigures::unacknowledged);
-        gauge("messages", "Messages ready and unacknowledged", QueueMetrics::messages);
+        gauge("messages_ready", "Messages ready to be delivered", queues.ready());
+        gauge("messages_unacked", "Messages delivered and not acknowledged", queues.unacknowledged());
+        gauge("messages", "Messages ready and unacknowledged", queues.messages());
     }
 
     /** RabbitMQ's group {@code queue_consumer_count}. */
     void addConsumers() {
-        gauge("consumers", "Consumers on a queue", QueueFigures::consumers);
+        gauge("consumers", "Consumers on a queue", queues.consumers());
     }
 
-    /** RabbitMQ's group {@code queue_metrics}, which includes the other two. */
-    void addAll() {
-        addAll(sum(queue -> queue.counters().published()));
-    }
-
-    private void addAll(long published) {
+    /**
+     * RabbitMQ's group {@code queue_metrics}, which includes the other two.
+     *
+     * @param published the messages that the queues have accepted
+     */
+    void addAll(long published) {
         addCoarse();
         addConsumers();
-        gauge("messages_bytes", "Body bytes of ready and unacknowledged messages", QueueMetrics::bytes);
-        gauge("messages_ram_bytes", "Body bytes in memory", QueueFigures::heldBytes);
-        gauge("messages_paged_out", "Messages paged out to disk", QueueFigures::pagedOut);
-        gauge("messages_persistent", "Persistent messages", QueueFigures::persistent);
-        gauge("messages_persistent_bytes", "Body bytes of persistent messages", QueueFigures::persistentBytes);
+        gauge("messages_bytes", "Body bytes of ready and unacknowledged messages", queues.bytes());
+        gauge("messages_ram_bytes", "Body bytes in memory", queues.heldBytes());
+        gauge("messages_paged_out", "Messages paged out to disk", queues.pagedOut());
+        gauge("messages_persistent", "Persistent messages", queues.persistent());
+        gauge("messages_persistent_bytes", "Body bytes of persistent messages", queues.persistentBytes());
         families.counter("queue_messages_published", "Messages published to queues", published, labels);
     }
 
@@ -54,28 +52,16 @@ final class QueueMetrics {
      */
     void addTotals(long published) {
         addAll(published);
-        gauge("messages_ready_bytes", "Body bytes of ready messages", QueueFigures::readyBytes);
-        gauge("messages_unacked_bytes", "Body bytes of unacknowledged messages", QueueFigures::unacknowledgedBytes);
-        gauge("messages_ram", "Messages in memory", queue -> messages(queue) - queue.pagedOut());
-        gauge("messages_ready_ram", "Ready messages in memory", queue -> (long) queue.ready() - queue.pagedOut());
-        gauge("messages_unacked_ram", "Unacknowledged messages in memory", QueueFigures::unacknowledged);
-        long pagedOutBytes = Math.max(0, sum(queue -> bytes(queue) - queue.heldBytes()));
+        gauge("messages_ready_bytes", "Body bytes of ready messages", queues.readyBytes());
+        gauge("messages_unacked_bytes", "Body bytes of unacknowledged messages", queues.unacknowledgedBytes());
+        gauge("messages_ram", "Messages in memory", queues.messages() - queues.pagedOut());
+        gauge("messages_ready_ram", "Ready messages in memory", queues.ready() - queues.pagedOut());
+        gauge("messages_unacked_ram", "Unacknowledged messages in memory", queues.unacknowledged());
+        long pagedOutBytes = Math.max(0, queues.bytes() - queues.heldBytes());
         families.gauge("queue_messages_paged_out_bytes", "Body bytes paged out to disk", pagedOutBytes, labels);
     }
 
-    private static long messages(QueueFigures queue) {
-        return (long) queue.ready() + queue.unacknowledged();
-    }
-
-    private static long bytes(QueueFigures queue) {
-        return queue.readyBytes() + queue.unacknowledgedBytes();
-    }
-
-    private void gauge(String name, String help, ToLongFunction<QueueFigures> of) {
-        families.gauge("queue_" + name, help, sum(of), labels);
-    }
-
-    private long sum(ToLongFunction<QueueFigures> of) {
-        return queues.stream().mapToLong(of).sum();
+    private void gauge(String name, String help, long value) {
+        families.gauge("queue_" + name, help, value, labels);
     }
 }

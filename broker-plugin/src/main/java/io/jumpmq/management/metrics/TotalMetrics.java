@@ -1,6 +1,6 @@
 package io.jumpmq.management.metrics;
 
-import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueSums;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.ChannelCounters;
@@ -41,17 +41,14 @@ final class TotalMetrics {
     }
 
     void addTo(MetricFamilies families) {
-        List<QueueFigures> queues = node.broker().catalog().vhosts().stream()
-                .flatMap(vhost -> node.queues(vhost).stream())
-                .map(queue -> queue.port().figures())
-                .toList();
-        long consumers = sum(queues, QueueFigures::consumers);
+        QueueSums queues = node.broker().queues().totals().all();
+        long consumers = queues.consumers();
         long channels = sums.channels(ChannelCounters::channelsOpened) - sums.channels(ChannelCounters::channelsClosed);
         families.gauge(
                 "connections", "Open connections", node.connections().all().size());
         families.gauge("channels", "Open channels", channels);
         families.gauge("consumers", "Consumers", consumers);
-        families.gauge("queues", "Queues", queues.size());
+        families.gauge("queues", "Queues", queues.queues());
         new QueueMetrics(families, queues).addTotals(sums.publishedToQueues());
         families.counter("channel_messages_published", "Messages published", sums.channels(ChannelCounters::published));
         families.counter("channel_messages_confirmed", "Messages confirmed", sums.channels(ChannelCounters::confirmed));
