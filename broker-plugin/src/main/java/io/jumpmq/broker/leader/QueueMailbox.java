@@ -65,6 +65,20 @@ final class QueueMailbox {
         from.send(loop, sent -> run(sent, ifClosed, 0), work);
     }
 
+    /** As {@link #send(Loop, Runnable, Runnable)}, for work that changes nothing. An idle queue stays idle for periodic tasks. */
+    void sendRead(Loop from, Runnable read, Runnable ifClosed) {
+        from.send(
+                loop,
+                sent -> {
+                    if (tryBegin()) {
+                        sent.run();
+                    } else {
+                        run(sent, ifClosed, 0);
+                    }
+                },
+                read);
+    }
+
     /** As {@link #send(Loop, Runnable)}, from any thread. */
     void submit(Runnable work) {
         loop.submit(run, work);

@@ -44,9 +44,19 @@ record QueueRequests(Loop loop, QueueMailbox mailbox, QueueDeletion deletion, Sa
     }
 
     <R> void describe(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
-        ask(from, answer, () -> {
-            R value = deletion.isOpen() ? description.get() : null;
-            loop.send(from, answer, value == null ? new QueueReply.Unreachable<>() : new QueueReply.Answered<>(value));
-        });
+        ask(from, answer, () -> answerWith(from, answer, description));
+    }
+
+    /** As {@link #describe}, for a description whose making changes nothing. */
+    <R> void read(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
+        mailbox.sendRead(
+                from,
+                () -> answerWith(from, answer, description),
+                () -> loop.send(from, answer, new QueueReply.NotLeader<>()));
+    }
+
+    private <R> void answerWith(Loop from, Receiver<QueueReply<R>> answer, Supplier<@Nullable R> description) {
+        R value = deletion.isOpen() ? description.get() : null;
+        loop.send(from, answer, value == null ? new QueueReply.Unreachable<>() : new QueueReply.Answered<>(value));
     }
 }
