@@ -61,8 +61,8 @@ class FullClusterListsTest {
                         .as("a list takes memory only for the columns that it shows")
                         .hasSize(600)
                         .containsOnly("running");
-                api.get("queues?page=1&page_size=250").expect(413);
-                api.get("queues?page=1&page_size=100").expect(200);
+                api.get("queues?page=1&page_size=250").expect(200);
+                api.get("queues?page=1&page_size=250&sort=messages").expect(200);
             }
             assertListed("queues", "name,messages,consumers", "leak-\\d+\t0\t0", 600);
             assertListed("exchanges", "name,type", "leak-\\d+\ttopic", 5_000);

@@ -1,5 +1,7 @@
 package io.jumpmq.management;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.jumpmq.broker.Broker;
 import io.jumpmq.broker.cluster.Cluster;
@@ -13,6 +15,7 @@ import io.jumpmq.management.definitions.DefinitionResources;
 import io.jumpmq.management.definitions.Definitions;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpMemory;
+import io.jumpmq.management.http.HttpTransfer;
 import io.jumpmq.management.http.Json;
 import io.jumpmq.management.http.RequestScheduler;
 import io.jumpmq.management.http.Route;
@@ -32,6 +35,10 @@ import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.simulation.Simulation;
 import io.jumpmq.transport.ProcessDescriptors;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -100,6 +107,10 @@ public final class SimulatedApi implements AutoCloseable {
         conditions.sample(node.clock().nowMillis());
     }
 
+    public Node node() {
+        return node;
+    }
+
     /** Imports a file, as {@code load_definitions} does at a start. */
     public void loadDefinitions(JsonNode file, boolean skipsUnchanged) {
         definitions.load(List.of(new DefinitionFile("definitions.json", Json.write(file))), skipsUnchanged);
@@ -112,13 +123,27 @@ public final class SimulatedApi implements AutoCloseable {
      * @param name the parameter of that name. The virtual host is "/"
      */
     public JsonNode answer(String route, String name, Object body) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        answer(route, name, Map.of(), body, text);
+        return Json.node(text.toString(UTF_8));
+    }
+
+    /** Answers a request that has query parameters, and writes the response as the server does. */
+    public void answer(String route, String name, Map<String, @Nullable String> query, Object body, OutputStream into) {
         Principal user = Objects.requireNonNull(node.broker().catalog().user("guest"));
         Map<String, String> path = name.isEmpty() ? Map.of() : Map.of("vhost", SimulatedNode.VHOST, "name", name);
         try (HttpMemory.Reservation reserved = memory.reservation(user)) {
             Call call = new Call(
                     node.broker(), node.cluster(), user, path, Map.of(), header -> null, Json.write(body), reserved);
-            Object document = routes.get(names.indexOf(route)).answer(call).document();
-            return Json.node(document == null ? "{}" : Json.text(document));
+            Object document =
+                    routes.get(names.indexOf(route)).answer(call.asking(query)).document();
+            if (document instanceof HttpTransfer.Content content) {
+                content.writeTo(into);
+            } else {
+                Json.write(document == null ? Map.of() : document, into);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -45,11 +45,8 @@ public final class QueueRecord implements Destination {
     /** The queue's latest placement; null if it is still where it was declared. */
     private volatile Change.@Nullable Placement placed;
 
-    /**
-     * The bindings that have this queue as their destination. Only the catalog's loop uses them, but any thread may ask
-     * whether there are none, and may get an outdated answer.
-     */
-    final Set<SourcedBinding> incoming = new LinkedHashSet<>(0);
+    /** The bindings that have this queue as their destination. Other threads than the catalog's loop must lock the set to iterate it. */
+    final Set<SourcedBinding> incoming = Collections.synchronizedSet(new LinkedHashSet<>(0));
 
     private volatile @Nullable QueuePort port;
     private volatile boolean isDeleted;

@@ -57,13 +57,14 @@ public final class Retirements {
 
     /** Whether a queue has a running or a finished retirement. */
     boolean includes(QueueRecord queue) {
-        // Read in this order, because a retirement enters the finished ones before it leaves the running ones.
-        return byQueue.containsKey(queue.id()) || finished.containsKey(queue.id());
+        return lastOf(queue) != null;
     }
 
-    /** A queue's running or finished retirement. Call it on the catalog's loop. */
+    /** A queue's running or finished retirement. */
     @Nullable Retirement lastOf(QueueRecord queue) {
-        return byQueue.getOrDefault(queue.id(), finished.get(queue.id()));
+        // Read in this order, because a retirement enters the finished ones before it leaves the running ones.
+        Retirement running = byQueue.get(queue.id());
+        return running != null ? running : finished.get(queue.id());
     }
 
     public boolean hasFinished() {

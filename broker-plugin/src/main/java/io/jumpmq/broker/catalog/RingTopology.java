@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers which queues belong to each ring of a virtual host. Every rule and report about a ring's queues starts here, and
@@ -72,16 +73,48 @@ public final class RingTopology {
         for (Retirement retirement : vhost.retirements().allOf(ring.name())) {
             QueueRecord queue = vhost.queue(retirement.queue());
             if (queue != null) {
-                queues.putIfAbsent(queue, retirement.isFinished() ? Role.RETIRED : Role.RETIRING);
+                queues.putIfAbsent(queue, role(retirement));
             }
         }
         for (RingWait wait : awaited.getOrDefault(ring.name(), List.of())) {
             QueueRecord queue = vhost.ringWaits().queue(wait.queueId());
             if (queue != null) {
-                queues.putIfAbsent(queue, vhost.retirements().of(queue) == null ? Role.UNBOUND : Role.RETIRING);
+                queues.putIfAbsent(queue, awaitedRole(vhost, queue));
             }
         }
         return queues;
+    }
+
+    /** The inverse of {@link #directQueues}: the rings that have this queue among those. It reads no other queue. */
+    public static Map<ExchangeRecord, Role> directRings(VirtualHost vhost, QueueRecord queue) {
+        Map<ExchangeRecord, Role> rings = new LinkedHashMap<>();
+        synchronized (queue.incoming) {
+            queue.incoming.forEach(binding -> addRing(rings, binding.source(), Role.BOUND));
+        }
+        Retirement retirement = vhost.retirements().lastOf(queue);
+        if (retirement != null) {
+            addRing(rings, vhost.exchange(retirement.exchange()), role(retirement));
+        }
+        for (RingWait wait : vhost.ringWaits().ofQueue(queue.id())) {
+            if (wait.isAwaited()) {
+                addRing(rings, vhost.exchange(wait.exchange()), awaitedRole(vhost, queue));
+            }
+        }
+        return rings;
+    }
+
+    private static void addRing(Map<ExchangeRecord, Role> rings, @Nullable ExchangeRecord exchange, Role role) {
+        if (exchange != null && exchange.hasRing()) {
+            rings.putIfAbsent(exchange, role);
+        }
+    }
+
+    private static Role role(Retirement retirement) {
+        return retirement.isFinished() ? Role.RETIRED : Role.RETIRING;
+    }
+
+    private static Role awaitedRole(VirtualHost vhost, QueueRecord queue) {
+        return vhost.retirements().of(queue) == null ? Role.UNBOUND : Role.RETIRING;
     }
 
     /**
@@ -122,9 +155,7 @@ public final class RingTopology {
         for (ExchangeRecord ring : rings()) {
             for (RingHistory.Departure departure : ((ConsistentHashRouter) ring.router()).departures()) {
                 if (departure.member().destination() instanceof QueueRecord queue
-                        && !queue.isDeleted()
-                        && !queue.isExclusive()
-                        && queue.incoming.isEmpty()
+                        && mayHaveFormerRing(queue)
                         && departure.atMillis() > leftAtMillis.getOrDefault(queue, Long.MIN_VALUE)) {
                     leftAtMillis.put(queue, departure.atMillis());
                     rings.put(queue, ring);
@@ -132,6 +163,11 @@ public final class RingTopology {
             }
         }
         return rings;
+    }
+
+    /** Whether {@link #formerRings} can include this queue. */
+    public static boolean mayHaveFormerRing(QueueRecord queue) {
+        return !queue.isDeleted() && !queue.isExclusive() && queue.incoming.isEmpty();
     }
 
     /** The names of the exchanges whose messages can reach a ring: its own, and those that lead to it by bindings or as their alternate. */

@@ -84,16 +84,16 @@ final class Listings {
                     .collect(Collectors.joining(","));
         }
 
-        /** Fetches a list at once. If the node has too little memory for that, it fetches only these fields, page by page. */
+        /** Fetches these fields of a list: at once, or page by page if the node has too little memory for that. */
         private static void fetch(ManagementClient client, String path, String fields, Consumer<JsonNode> items) {
+            String whole = path + (path.contains("?") ? "&" : "?") + "columns=" + fields;
             try {
-                client.get(path).forEach(items);
+                client.get(whole).forEach(items);
             } catch (ManagementException e) {
                 if (e.status() != TOO_LARGE) {
                     throw e;
                 }
-                String paged = path + (path.contains("?") ? "&" : "?") + "columns=" + fields + "&page_size=" + PAGE_SIZE
-                        + "&page=";
+                String paged = whole + "&page_size=" + PAGE_SIZE + "&page=";
                 for (int page = 1, pages = 1; page <= pages; page++) {
                     JsonNode answer = client.get(paged + page);
                     answer.path("items").forEach(items);

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -39,6 +40,9 @@ public final class Json {
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .disable(SerializationFeature.WRAP_EXCEPTIONS)
             .build();
+
+    private static final ObjectReader PLAIN =
+            MAPPER.readerFor(Object.class).without(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
     private static final String NOT_JSON = "not_json";
     private static final byte[] NULL = "null".getBytes(UTF_8);
@@ -160,9 +164,13 @@ public final class Json {
         }
     }
 
-    /** Converts a JSON tree to maps, lists, numbers and strings. Null stays null. */
-    public static @Nullable Object plain(@Nullable JsonNode node) {
-        return node == null ? null : MAPPER.convertValue(node, Object.class);
+    /** Parses another node's JSON into maps, lists, numbers and strings, without a tree in between. */
+    public static @Nullable Object plain(byte[] text) {
+        try {
+            return PLAIN.readValue(text);
+        } catch (IOException e) {
+            throw HttpError.badRequest(NOT_JSON);
+        }
     }
 
     /** Reads a record from the maps, lists, numbers and strings that {@link JsonRecords#write} has made, possibly on another node. */

@@ -7,7 +7,6 @@ import io.jumpmq.broker.queue.stats.OutageFigures;
 import io.jumpmq.broker.queue.stats.TenantFigures;
 import io.jumpmq.broker.queue.stats.Verdict;
 import io.jumpmq.management.node.Node;
-import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -27,12 +26,9 @@ final class ElasticMetrics {
         this.node = node;
     }
 
-    void addTo(MetricFamilies families) {
-        List<QueueRecord> queues = node.broker().catalog().vhosts().stream()
-                .flatMap(vhost -> vhost.queues().stream())
-                .filter(queue -> queue.isElastic() && node.broker().queues().runs(queue))
-                .sorted(Comparator.comparingLong(QueueRecord::id))
-                .toList();
+    void addTo(MetricFamilies families, List<QueueRecord> notable) {
+        List<QueueRecord> queues =
+                notable.stream().filter(QueueRecord::isElastic).toList();
         queues.stream().limit(MAX_QUEUES).forEach(queue -> add(families, queue));
         families.gauge(
                 "elastic_queues_omitted",

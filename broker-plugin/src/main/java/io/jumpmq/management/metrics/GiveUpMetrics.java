@@ -1,11 +1,11 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.GiveUps;
 import io.jumpmq.management.node.Node;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +24,9 @@ final class GiveUpMetrics {
         this.node = node;
     }
 
-    void addTo(MetricFamilies families) {
+    void addTo(MetricFamilies families, List<QueueRecord> notable) {
         long nowMillis = node.clock().nowMillis();
-        node.broker().catalog().vhosts().stream()
-                .flatMap(VirtualHost::ordinaryQueues)
+        notable.stream()
                 .flatMap(queue -> series(queue, nowMillis))
                 .filter(one -> one.giveUps != null || one.queue.isElastic())
                 .sorted(Comparator.comparing((Series one) -> one.giveUps == null)

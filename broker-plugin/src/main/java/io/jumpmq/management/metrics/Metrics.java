@@ -1,5 +1,6 @@
 package io.jumpmq.management.metrics;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.metrics.DropCounters;
@@ -25,6 +26,7 @@ final class Metrics {
     private final TotalMetrics totals;
     private final MessageMetrics messages;
     private final ObjectMetrics objects;
+    private final NotableQueues queues;
     private final RingMetrics rings;
     private final ElasticMetrics elastic;
     private final StuckMetrics stuck;
@@ -47,6 +49,7 @@ final class Metrics {
         this.totals = new TotalMetrics(node, statistics, sums);
         this.messages = new MessageMetrics(sums);
         this.objects = new ObjectMetrics(node, statistics);
+        this.queues = new NotableQueues(node);
         this.rings = new RingMetrics(node);
         this.elastic = new ElasticMetrics(node);
         this.stuck = new StuckMetrics(node);
@@ -113,12 +116,13 @@ final class Metrics {
     /** JumpMQ's own metrics, such as those of rings, the store and loops. */
     private MetricFamilies own() {
         MetricFamilies own = new MetricFamilies(JUMPMQ);
+        List<QueueRecord> notable = queues.find();
         rings.addTo(own);
-        elastic.addTo(own);
-        stuck.addTo(own);
-        giveUps.addTo(own);
-        pauses.addTo(own);
-        problems.addTo(own);
+        elastic.addTo(own, notable);
+        stuck.addTo(own, notable);
+        giveUps.addTo(own, notable);
+        pauses.addTo(own, notable);
+        problems.addTo(own, notable);
         delays.addTo(own);
         shovels.addTo(own);
         deduplication.addTo(own);

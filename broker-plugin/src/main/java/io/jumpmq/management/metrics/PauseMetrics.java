@@ -1,11 +1,11 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.QueueRecord;
-import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.management.node.Node;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +24,8 @@ final class PauseMetrics {
         this.node = node;
     }
 
-    void addTo(MetricFamilies families) {
-        node.broker().catalog().vhosts().stream()
-                .flatMap(VirtualHost::ordinaryQueues)
+    void addTo(MetricFamilies families, List<QueueRecord> notable) {
+        notable.stream()
                 .flatMap(this::ifLed)
                 .filter(led -> led.pause != null || led.queue.isElastic())
                 .sorted(Comparator.comparing((Led led) -> led.pause == null).thenComparingLong(led -> led.queue.id()))

@@ -1,9 +1,11 @@
 package io.jumpmq.management.metrics;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.api.problems.ProblemCounts;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
 import io.jumpmq.management.node.Node;
+import java.util.List;
 
 /** The number of this node's problems of each kind, and a series for each of the most serious problems of its queues. */
 final class ProblemMetrics {
@@ -15,12 +17,12 @@ final class ProblemMetrics {
         this.node = node;
     }
 
-    void addTo(MetricFamilies families) {
+    void addTo(MetricFamilies families, List<QueueRecord> notable) {
         families.gauge(
                 "system_time_seconds",
                 "The system clock, in seconds since 1970",
                 node.clock().wallMillis() / 1000.0);
-        ProblemCounts counts = new ProblemCounts(node);
+        ProblemCounts counts = new ProblemCounts(node, notable);
         counts.ofQueues().stream()
                 .limit(MAX_SERIES)
                 .forEach(problem -> families.gauge(

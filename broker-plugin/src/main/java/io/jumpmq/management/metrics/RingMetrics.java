@@ -1,6 +1,8 @@
 package io.jumpmq.management.metrics;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.RingTopology;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingHistory;
@@ -11,13 +13,17 @@ import io.jumpmq.management.api.rings.RingLoad;
 import io.jumpmq.management.api.rings.RingReachability;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.RingQueue;
+import io.jumpmq.management.node.RingQueueLookup;
 import io.jumpmq.metrics.ChiSquared;
 import io.jumpmq.ring.RingState;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Metrics of rings and of their destinations. */
@@ -67,19 +73,36 @@ final class RingMetrics {
 
     /** The series of the ring queues that this node leads. Those without a consumer are the last to be omitted. */
     private void consumers(MetricFamilies families) {
-        List<RingQueue> led = RingQueue.all(node, node.broker().catalog().vhosts());
-        Map<ExchangeRecord, Integer> served = new LinkedHashMap<>();
-        led.forEach(one -> served.merge(one.ring(), one.servesRing() ? 1 : 0, Integer::sum));
-        served.forEach((ring, count) -> families.gauge(
+        Collection<VirtualHost> vhosts = node.broker().catalog().vhosts();
+        RingQueueLookup lookup = new RingQueueLookup(node);
+        Map<List<Object>, RingQueue> listed = new LinkedHashMap<>();
+        Consumer<RingQueue> list = one -> listed.putIfAbsent(List.of(one.ring(), one.queue()), one);
+        Set<ExchangeRecord> rings = new LinkedHashSet<>();
+        lookup.withBacklog(vhosts).filter(RingQueue::isUnserved).forEach(list);
+        for (VirtualHost vhost : vhosts) {
+            RingTopology topology = new RingTopology(vhost);
+            for (ExchangeRecord ring : topology.rings()) {
+                for (QueueRecord queue : topology.directQueues(ring).keySet()) {
+                    if (node.broker().queues().runs(queue)) {
+                        rings.add(ring);
+                        if (listed.size() >= MAX_MEMBERS) {
+                            break;
+                        }
+                        lookup.of(queue).forEach(list);
+                    }
+                }
+            }
+        }
+        listed.values().forEach(one -> rings.add(one.ring()));
+        rings.forEach(ring -> families.gauge(
                 "ring_served_queues",
                 "Queues of a ring that this node leads and that have a consumer",
-                count,
+                RingQueue.served(node, ring).count(),
                 "vhost",
                 ring.vhost(),
                 "exchange",
                 ring.name()));
-        led.stream()
-                .sorted(Comparator.comparing(one -> !one.isUnserved()))
+        listed.values().stream()
                 .limit(MAX_MEMBERS)
                 .forEach(one -> families.gauge(
                         "ring_unserved_messages",

@@ -1,8 +1,10 @@
 package io.jumpmq.management.metrics;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.StuckQueue;
+import java.util.List;
 
 /**
  * Metrics of stuck keys: always for the elastic queues that this node leads, and for its other queues while they have
@@ -18,10 +20,10 @@ final class StuckMetrics {
         this.node = node;
     }
 
-    void addTo(MetricFamilies families) {
-        StuckQueue.all(
+    void addTo(MetricFamilies families, List<QueueRecord> notable) {
+        StuckQueue.among(
                         node,
-                        node.broker().catalog().vhosts(),
+                        notable.stream(),
                         one -> one.hasStuckKeys() || one.queue().isElastic())
                 .limit(MAX_QUEUES)
                 .forEach(one -> add(families, one));

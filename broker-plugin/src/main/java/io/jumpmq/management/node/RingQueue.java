@@ -3,18 +3,12 @@ package io.jumpmq.management.node;
 import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingTopology;
-import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.QueueFigures;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+import io.jumpmq.plugin.Destination;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,49 +38,14 @@ public record RingQueue(
     /** A queue may be without a consumer for this long, so that a restart of its consumer causes no warning. */
     private static final long GRACE_MILLIS = 10_000;
 
-    /** The queues of all rings in these virtual hosts. A queue that is on several rings is listed for each. */
-    public static List<RingQueue> all(Node node, Collection<VirtualHost> vhosts) {
-        List<RingQueue> all = new ArrayList<>();
-        for (VirtualHost vhost : vhosts) {
-            RingTopology topology = new RingTopology(vhost);
-            Map<QueueRecord, ExchangeRecord> formerRings = topology.formerRings();
-            for (ExchangeRecord ring : topology.rings()) {
-                topology.directQueues(ring).forEach((queue, role) -> {
-                    formerRings.remove(queue);
-                    membership(role)
-                            .flatMap(membership -> ifLed(node, ring, queue, membership))
-                            .ifPresent(all::add);
-                });
-            }
-            Map<ExchangeRecord, Set<String>> entrances = new HashMap<>();
-            formerRings.forEach((queue, ring) -> ifLed(node, ring, queue, Membership.UNBOUND)
-                    .filter(RingQueue::mayBeUnserved)
-                    .filter(left ->
-                            entrances.computeIfAbsent(ring, topology::entrances).contains(left.oldestExchange))
-                    .ifPresent(all::add));
-        }
-        return all;
-    }
-
-    /** A retiring queue needs no consumer, and the ring cannot hand the keys of a queue behind an exchange to another. */
-    private static Optional<Membership> membership(RingTopology.Role role) {
-        return switch (role) {
-            case BOUND -> Optional.of(Membership.BOUND);
-            case RETIRED -> Optional.of(Membership.RETIRED);
-            case UNBOUND -> Optional.of(Membership.UNBOUND);
-            case RETIRING, BEHIND_FANOUT, BEHIND_EXCHANGE -> Optional.empty();
-        };
-    }
-
-    /** The queues among {@link #all} that pass a test. */
-    public static Set<QueueRecord> matching(Node node, Collection<VirtualHost> vhosts, Predicate<RingQueue> test) {
-        return all(node, vhosts).stream().filter(test).map(RingQueue::queue).collect(Collectors.toSet());
-    }
-
-    private static Optional<RingQueue> ifLed(Node node, ExchangeRecord ring, QueueRecord queue, Membership membership) {
-        return Optional.ofNullable(
-                        node.broker().queues().localQueue(queue.site().id()))
-                .map(leader -> of(ring, queue, membership, leader, node.clock().nowMillis()));
+    /** A ring's queues that this node leads and that have a consumer, so that they could take over the keys of another queue. */
+    public static Stream<QueueRecord> served(Node node, ExchangeRecord ring) {
+        Set<? extends Destination> bound = ((ConsistentHashRouter) ring.router()).destinations();
+        Set<? extends Destination> consumed = node.broker().queues().totals().withConsumers();
+        Stream<? extends Destination> both = bound.size() < consumed.size()
+                ? bound.stream().filter(consumed::contains)
+                : consumed.stream().filter(bound::contains);
+        return both.map(QueueRecord.class::cast);
     }
 
     /** Reads a queue's values from its leader. */
@@ -109,11 +68,6 @@ public record RingQueue(
      */
     public static long unusedMillisOf(QueueLeader leader, long nowMillis) {
         return leader.waitsAsExpected() ? 0 : Math.max(0, nowMillis - leader.unusedSinceMillis());
-    }
-
-    /** Whether it is on the ring and has a consumer, so that it could take over the keys of another queue. */
-    public boolean servesRing() {
-        return membership == Membership.BOUND && figures.consumers() > 0;
     }
 
     /** Whether it has messages, and has had no consumer for longer than a restart takes. */

@@ -6,7 +6,9 @@ import io.jumpmq.broker.queue.stats.StuckFigures;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -31,15 +33,18 @@ public record StuckQueue(QueueRecord queue, StuckFigures figures, long oldestMil
                 });
     }
 
-    /**
-     * The queues that pass a test, starting with the one whose key has been stuck longest. Ties are ordered by queue
-     * id.
-     */
-    public static Stream<StuckQueue> all(Node node, Collection<VirtualHost> vhosts, Predicate<StuckQueue> test) {
-        return among(node, vhosts.stream().flatMap(VirtualHost::ordinaryQueues), test);
+    /** The queues of these virtual hosts that have stuck keys, in the order of {@link #among}. */
+    public static Stream<StuckQueue> in(Node node, Collection<VirtualHost> vhosts) {
+        Set<String> names = vhosts.stream().map(VirtualHost::name).collect(Collectors.toSet());
+        Stream<QueueRecord> candidates = node.broker().queues().totals().mayHaveStuckKeys().stream()
+                .filter(queue -> names.contains(queue.vhost()));
+        return among(node, candidates, StuckQueue::hasStuckKeys);
     }
 
-    /** As {@link #all}, for the given queues. */
+    /**
+     * Those of the given queues that pass a test, starting with the one whose key has been stuck longest. Ties are ordered by
+     * queue id.
+     */
     public static Stream<StuckQueue> among(Node node, Stream<QueueRecord> queues, Predicate<StuckQueue> test) {
         return queues.flatMap(queue -> of(node, queue).stream())
                 .filter(test)

@@ -4,10 +4,10 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.QueueCounters;
 import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueSums;
 import io.jumpmq.broker.queue.stored.DeathReason;
 import io.jumpmq.broker.runtime.QueueActivity;
 import io.jumpmq.broker.runtime.QueueRegistry;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -40,19 +40,13 @@ final class QueueSamples {
      */
     private record DepthsOf(QueueRecord queue) {}
 
-    /** A queue's contribution to its virtual host's totals of ready and unacknowledged messages. */
-    private record Share(DepthsOf key, long ready, long unacknowledged) {}
-
     private final QueueRegistry queues;
     private final QueueActivity.Reader active;
     private final Histories histories;
     private final Rates rates = new Rates();
 
-    /** Each queue's contribution, by the id under which the store keeps its messages. */
-    private final Map<Long, Share> shares = new HashMap<>();
-
-    /** The total ready and unacknowledged messages of each virtual host that has any. */
-    private final Map<String, long[]> byVhost = new HashMap<>();
+    /** The sampled queues, by the id under which the store keeps their messages. */
+    private final Map<Long, DepthsOf> sampled = new HashMap<>();
 
     QueueSamples(QueueRegistry queues, Histories histories) {
         this.queues = queues;
@@ -78,61 +72,29 @@ final class QueueSamples {
     }
 
     private Set<Long> allIds() {
-        Set<Long> all = new HashSet<>(shares.keySet());
+        Set<Long> all = new HashSet<>(sampled.keySet());
         all.addAll(queues.localIds());
         return all;
     }
 
     private void add(Rates.Sample sample, long nowMillis, long id, QueueRecord queue, QueueFigures figures) {
-        Share before = shares.get(id);
-        DepthsOf key = before == null ? new DepthsOf(queue) : before.key;
-        Share share = new Share(key, figures.ready(), figures.unacknowledged());
-        shares.put(id, share);
-        count(share, 1);
-        if (before != null) {
-            count(before, -1);
-        }
+        DepthsOf key = sampled.computeIfAbsent(id, unused -> new DepthsOf(queue));
         long[] counters = counters(queue, figures.counters());
         sample.add(queue, counters);
         histories.add(queue, nowMillis, counters);
-        long[] depths = depths(figures);
+        long[] depths = Statistics.depths(QueueSums.of(figures));
         sample.addLevels(key, depths);
         histories.add(key, nowMillis, depths);
     }
 
     private void forget(long id) {
-        Share share = shares.remove(id);
-        if (share != null) {
-            count(share, -1);
-            for (Object key : List.of(share.key, share.key.queue)) {
+        DepthsOf depths = sampled.remove(id);
+        if (depths != null) {
+            for (Object key : List.of(depths, depths.queue)) {
                 rates.forget(key);
                 histories.forget(key);
             }
         }
-    }
-
-    private void count(Share share, int sign) {
-        String vhost = share.key.queue.vhost();
-        long[] sum = depthsIn(vhost);
-        sum[0] += sign * (share.ready + share.unacknowledged);
-        sum[1] += sign * share.ready;
-        sum[2] += sign * share.unacknowledged;
-        if (sum[0] == 0) {
-            byVhost.remove(vhost);
-        } else {
-            byVhost.put(vhost, sum);
-        }
-    }
-
-    /** A virtual host's queue depths at the last sample. Call it on the sampling thread. */
-    long[] depthsIn(String vhost) {
-        long[] sum = byVhost.get(vhost);
-        return sum == null ? new long[Statistics.DEPTHS.size()] : Arrays.copyOf(sum, sum.length);
-    }
-
-    static long[] depths(QueueFigures figures) {
-        return new long[] {(long) figures.ready() + figures.unacknowledged(), figures.ready(), figures.unacknowledged()
-        };
     }
 
     private long[] counters(QueueRecord queue, QueueCounters counters) {
@@ -152,15 +114,18 @@ final class QueueSamples {
         };
     }
 
-    void describe(
+    void describeDepths(
             Map<String, @Nullable Object> document, QueueRecord queue, QueueFigures figures, SampleRanges ranges) {
         DepthsOf key = new DepthsOf(queue);
-        rates.describe(document, key, Statistics.DEPTHS, depths(figures));
+        rates.describe(document, key, Statistics.DEPTHS, Statistics.depths(QueueSums.of(figures)));
         histories.describe(document, key, Statistics.DEPTHS, ranges.lengths());
+    }
+
+    Map<String, @Nullable Object> describeMessages(QueueRecord queue, QueueFigures figures, SampleRanges ranges) {
         Map<String, @Nullable Object> stats = new LinkedHashMap<>();
         rates.describe(stats, queue, MESSAGES, counters(queue, figures.counters()));
         histories.describe(stats, queue, MESSAGES, ranges.messages());
-        document.put("message_stats", stats);
+        return stats;
     }
 
     @Nullable Long idleSince(QueueRecord queue) {

@@ -8,6 +8,8 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.stats.QueueFigures;
+import io.jumpmq.broker.queue.stats.QueueSums;
+import io.jumpmq.broker.runtime.QueueTotals;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.http.HttpError;
 import io.jumpmq.management.node.Node;
@@ -101,10 +103,11 @@ public final class Statistics {
         Broker broker = node.broker();
         Rates.Sample sample = rates.sample(nowMillis);
         queues.sample(nowMillis);
+        QueueTotals totals = broker.queues().totals();
         long[] all = messages();
         long[] depth = new long[DEPTHS.size()];
         for (VirtualHost vhost : broker.catalog().vhosts()) {
-            long[] inVhost = queues.depthsIn(vhost.name());
+            long[] inVhost = depths(totals.in(vhost.name()));
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 note(
                         sample,
@@ -277,16 +280,15 @@ public final class Statistics {
     }
 
     private long[] depths(Collection<VirtualHost> vhosts) {
+        QueueTotals totals = node.broker().queues().totals();
         long[] depth = new long[DEPTHS.size()];
-        vhosts.forEach(vhost -> add(depth, depths(vhost)));
+        vhosts.forEach(vhost -> add(depth, depths(totals.in(vhost.name()))));
         return depth;
     }
 
-    private long[] depths(VirtualHost vhost) {
-        long[] depth = new long[DEPTHS.size()];
-        node.queues(vhost)
-                .forEach(queue -> add(depth, QueueSamples.depths(queue.port().figures())));
-        return depth;
+    /** The numbers that {@link #DEPTHS} names. */
+    static long[] depths(QueueSums queues) {
+        return new long[] {queues.messages(), queues.ready(), queues.unacknowledged()};
     }
 
     // Documents.
@@ -354,9 +356,14 @@ public final class Statistics {
         document.put("message_stats", describeMessagesIn(List.of(vhost), ranges));
     }
 
-    public void describe(
+    public void describeDepths(
             Map<String, @Nullable Object> document, QueueRecord queue, QueueFigures figures, SampleRanges ranges) {
-        queues.describe(document, queue, figures, ranges);
+        queues.describeDepths(document, queue, figures, ranges);
+    }
+
+    public Map<String, @Nullable Object> describeMessages(
+            QueueRecord queue, QueueFigures figures, SampleRanges ranges) {
+        return queues.describeMessages(queue, figures, ranges);
     }
 
     /** When a message last entered the queue, left it or changed its state there; null while the queue is active. */

@@ -48,6 +48,10 @@ class IdleQueuesTest {
         return samples.sample(node.nowMillis());
     }
 
+    private long[] depths() {
+        return Statistics.depths(node.broker().queues().totals().in(VHOST));
+    }
+
     private List<QueueRecord> review() {
         node.settle();
         return node.broker().queues().reviewConsumers();
@@ -72,7 +76,7 @@ class IdleQueuesTest {
         publishTo("q2");
 
         assertThat(sample()).isOne();
-        assertThat(samples.depthsIn(VHOST)).containsExactly(2, 2, 0);
+        assertThat(depths()).containsExactly(2, 2, 0);
         assertThat(samples.idleSince(first)).isEqualTo(changedMillis);
     }
 
@@ -85,7 +89,7 @@ class IdleQueuesTest {
         node.broker().commands().prepare(List.of(new Command.DeleteQueue(VHOST, "q1", queue.id())));
         sample();
 
-        assertThat(samples.depthsIn(VHOST)).containsExactly(0, 0, 0);
+        assertThat(depths()).containsExactly(0, 0, 0);
         assertThat(samples.idleSince(queue)).isNull();
         assertThat(histories.bytes()).isLessThan(bytes);
     }

@@ -5,6 +5,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.management.api.common.ClusterDocuments;
+import io.jumpmq.management.api.common.Columns;
 import io.jumpmq.management.api.queues.QueueDocuments;
 import io.jumpmq.management.api.queues.ReplicaDocuments;
 import io.jumpmq.management.http.Answer;
@@ -63,7 +64,8 @@ public final class HomeResources {
                 .limit(MAX_SHOWN)
                 .toList();
         List<Map<Object, @Nullable Object>> moves = new ArrayList<>();
-        for (Map<String, @Nullable Object> queue : documents.of(call.withoutQuery(), queues)) {
+        for (Map<String, @Nullable Object> queue :
+                documents.of(call.withoutQuery(), queues, Columns.of(List.of(ReplicaDocuments.MOVE)))) {
             if (queue.get(ReplicaDocuments.MOVE) instanceof Map<?, ?> move) {
                 Map<Object, @Nullable Object> map = new LinkedHashMap<>();
                 map.put("vhost", queue.get("vhost"));

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.replica.ReplicaSet;
 import io.jumpmq.broker.cluster.MemberState;
 import io.jumpmq.broker.node.NodeId;
 import io.jumpmq.management.api.common.ClusterDocuments;
+import io.jumpmq.management.api.common.Columns;
 import io.jumpmq.management.api.common.QueueSelection;
 import io.jumpmq.management.api.queues.QueueDocuments;
 import io.jumpmq.management.api.queues.ReplicaDocuments;
@@ -57,8 +58,10 @@ public final class ReplicaResources {
         if (!queue.settings().quorum()) {
             return Answer.unhealthy(Map.of("status", "failed", "reason", "classic_queue_not_supported"));
         }
-        JsonNode replication =
-                Json.node(Json.text(documents.of(call, List.of(queue)).get(0))).path(ReplicaDocuments.REPLICATION);
+        JsonNode replication = Json.node(Json.text(documents
+                        .of(call, List.of(queue), Columns.of(List.of(ReplicaDocuments.REPLICATION)))
+                        .get(0)))
+                .path(ReplicaDocuments.REPLICATION);
         List<Map<String, Object>> rows = new ArrayList<>();
         for (JsonNode replica : replication.path("replicas")) {
             boolean isUnreachable = replica.path("state").asText().equals(ReplicaDocuments.UNREACHABLE);

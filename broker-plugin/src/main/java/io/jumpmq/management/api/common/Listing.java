@@ -7,14 +7,15 @@ import io.jumpmq.security.NamePattern;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements RabbitMQ's list parameters: {@code page}, {@code page_size}, {@code name} with {@code use_regex}, {@code
- * sort} with {@code sort_reverse}, and {@code columns}. Documents are built only for the items on the requested page,
- * unless sorting needs the fields of all items.
+ * sort} with {@code sort_reverse}, and {@code columns}. A list keeps only its items and their sort keys. The documents
+ * of the requested page are built while the {@link ListResponse} is written.
  */
 public final class Listing {
     private static final int DEFAULT_PAGE_SIZE = 100;
@@ -40,17 +41,6 @@ public final class Listing {
      */
     private static final String PART = "part";
 
-    private static final long BYTES_PER_FIELD = 64;
-
-    /** An object's own map and hash table take as much as this many fields. */
-    private static final int FIELDS_PER_OBJECT = 2;
-
-    /** What a queue's whole document takes while it is built. One from another node is text, a tree and maps at once. */
-    public static final long BYTES_PER_QUEUE = 24_000;
-
-    /** One batch of queues takes at most this fraction of the memory that its request may use. */
-    private static final int BATCHES_PER_LIMIT = 16;
-
     /** The length limits of {@code sort} and {@code columns}, which are evaluated for each item. */
     private static final int MAX_SORT_CHARACTERS = 255;
 
@@ -63,6 +53,26 @@ public final class Listing {
     private static final long MAX_FILTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private Listing() {}
+
+    /** Builds the documents of a list. */
+    public interface Source<T> {
+        /** The items' documents in their order, each with at least the needed fields. The stream should build them lazily. */
+        Stream<Map<String, @Nullable Object>> documents(List<T> items, Columns needed);
+    }
+
+    private record Keyed<T>(T item, @Nullable Object key) {}
+
+    /** The fields that the request asks for. */
+    public static Columns columns(Call call) {
+        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
+        return columns == null || columns.isEmpty() ? Columns.ALL : Columns.of(List.of(columns.split(",", -1)));
+    }
+
+    /** The fields that the response shows or is sorted by. */
+    private static Columns needed(Call call) {
+        String sort = parameter(call, "sort", MAX_SORT_CHARACTERS);
+        return sort == null ? columns(call) : columns(call).and(List.of(sort));
+    }
 
     private static @Nullable String parameter(Call call, String name, int maxCharacters) {
         String value = call.query(name);
@@ -94,7 +104,7 @@ public final class Listing {
             Comparator<T> order,
             Function<T, String> name,
             Function<T, Map<String, @Nullable Object>> document) {
-        return together(call, all, order, name, item -> List.of(name.apply(item)), oneByOne(call, document));
+        return from(call, all, order, name, oneByOne(document));
     }
 
     /**
@@ -108,109 +118,82 @@ public final class Listing {
             Function<T, String> name,
             Function<T, List<String>> names,
             Function<T, Map<String, @Nullable Object>> document) {
-        return together(call, all, Comparator.comparing(name), name, names, oneByOne(call, document));
+        return from(call, all, Comparator.comparing(name), name, names, oneByOne(document));
     }
 
-    private static <T> Function<List<T>, List<Map<String, @Nullable Object>>> oneByOne(
-            Call call, Function<T, Map<String, @Nullable Object>> document) {
-        return items -> {
-            List<String> needed = neededFields(call);
-            List<Map<String, @Nullable Object>> documents = new ArrayList<>();
-            for (T item : items) {
-                documents.add(keep(call, document.apply(item), needed));
-            }
-            return documents;
-        };
+    private static <T> Source<T> oneByOne(Function<T, Map<String, @Nullable Object>> document) {
+        return (items, needed) -> items.stream().map(document);
     }
 
-    /** Reduces a document to the {@link #neededFields}, and reserves the memory for those. */
-    private static Map<String, @Nullable Object> keep(
-            Call call, Map<String, @Nullable Object> whole, List<String> needed) {
-        Map<String, @Nullable Object> kept = needed.isEmpty() ? whole : only(whole, needed);
-        call.memory().add(BYTES_PER_FIELD * fields(kept));
-        return kept;
+    /** As {@link #of(Call, List, Comparator, Function, Function)}, for documents whose source can leave out fields. */
+    public static <T> Answer from(
+            Call call, List<T> all, Comparator<T> order, Function<T, String> name, Source<T> source) {
+        return from(call, all, order, name, item -> List.of(name.apply(item)), source);
     }
 
-    /** The outermost fields that the response shows or is sorted by; empty if it shows all. */
-    private static List<String> neededFields(Call call) {
-        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
-        if (columns == null || columns.isEmpty()) {
-            return List.of();
-        }
-        String sort = parameter(call, "sort", MAX_SORT_CHARACTERS);
-        return Stream.concat(Arrays.stream(columns.split(",", -1)), Stream.ofNullable(sort))
-                .map(path -> path.split("\\.", -1)[0])
-                .distinct()
-                .toList();
-    }
-
-    private static long fields(@Nullable Object value) {
-        Collection<?> inner = value instanceof Map<?, ?> map
-                ? map.values()
-                : value instanceof Collection<?> items ? items : List.of();
-        long count = value instanceof Map ? 1 + FIELDS_PER_OBJECT : 1;
-        for (Object field : inner) {
-            count += fields(field);
-        }
-        return count;
-    }
-
-    /**
-     * As {@link #of(Call, List, Comparator, Function, Function)}, for queues, whose documents are built in batches.
-     * Only one batch at a time has all its fields.
-     */
-    public static <T> Answer together(
-            Call call,
-            List<T> all,
-            Comparator<T> order,
-            Function<T, String> name,
-            Function<List<T>, List<Map<String, @Nullable Object>>> documents) {
-        return together(call, all, order, name, item -> List.of(name.apply(item)), items -> {
-            long fitting = call.memory().limitBytes() / BATCHES_PER_LIMIT / BYTES_PER_QUEUE;
-            int batch = (int) Math.min(items.size(), Math.max(1, fitting));
-            call.memory().add(BYTES_PER_QUEUE * batch);
-            List<String> needed = neededFields(call);
-            List<Map<String, @Nullable Object>> kept = new ArrayList<>();
-            for (int from = 0; from < items.size(); from += batch) {
-                documents
-                        .apply(items.subList(from, Math.min(items.size(), from + batch)))
-                        .forEach(whole -> kept.add(keep(call, whole, needed)));
-            }
-            return kept;
-        });
-    }
-
-    private static <T> Answer together(
+    private static <T> Answer from(
             Call call,
             List<T> all,
             Comparator<T> order,
             Function<T, String> name,
             Function<T, List<String>> names,
-            Function<List<T>, List<Map<String, @Nullable Object>>> documents) {
+            Source<T> source) {
         Paging paging = paging(call);
-        List<T> filtered = new ArrayList<>();
-        Predicate<String> filter = filter(call);
-        for (T item : all) {
-            if (names.apply(item).stream().anyMatch(filter)) {
-                filtered.add(item);
-            }
-        }
+        Columns columns = columns(call);
+        List<T> filtered = new ArrayList<>(all);
+        filter(call)
+                .ifPresent(filter ->
+                        filtered.removeIf(item -> names.apply(item).stream().noneMatch(filter)));
         String sort = parameter(call, "sort", MAX_SORT_CHARACTERS);
-        boolean reverse = "true".equals(call.query("sort_reverse"));
+        Stream<Map<String, @Nullable Object>> documents;
         if (sort == null || sort.isEmpty() || sort.equals("name")) {
-            filtered.sort("name".equals(sort) ? Comparator.comparing(name) : order);
-            if (reverse) {
-                Collections.reverse(filtered);
-            }
-            List<Map<String, @Nullable Object>> items = documents.apply(paging.of(filtered));
-            return paging.answer(columns(call, items), filtered.size(), all.size());
+            sort(call, filtered, "name".equals(sort) ? Comparator.comparing(name) : order);
+            documents = source.documents(paging.of(filtered), columns);
+        } else {
+            documents = sortedBy(call, sort, filtered, source);
         }
-        List<Map<String, @Nullable Object>> sorted = new ArrayList<>(documents.apply(filtered));
-        sorted.sort(Comparator.comparing(item -> at(item, sort), Listing::compare));
-        if (reverse) {
-            Collections.reverse(sorted);
+        int shown = paging.of(filtered).size();
+        return Answer.of(new ListResponse(
+                documents.map(columns::select).iterator(),
+                items -> paging.document(items, shown, filtered.size(), all.size()),
+                call.memory()));
+    }
+
+    private static <T> void sort(Call call, List<T> items, Comparator<T> order) {
+        items.sort(order);
+        if ("true".equals(call.query("sort_reverse"))) {
+            Collections.reverse(items);
         }
-        return paging.answer(columns(call, paging.of(sorted)), filtered.size(), all.size());
+    }
+
+    /**
+     * The requested page of a list that is sorted by a field. Each document shows the value by which it was sorted, even if
+     * that has changed since, so that the list is in order.
+     */
+    private static <T> Stream<Map<String, @Nullable Object>> sortedBy(
+            Call call, String field, List<T> items, Source<T> source) {
+        List<String> path = Columns.steps(field);
+        List<Keyed<T>> keyed = new ArrayList<>(items.size());
+        source.documents(items, Columns.of(List.of(field))).forEachOrdered(document -> {
+            Object key = Columns.valueAt(document, path);
+            call.memory().add(ListResponse.sizeOf(key));
+            keyed.add(new Keyed<>(items.get(keyed.size()), key));
+        });
+        sort(call, keyed, (a, b) -> compare(a.key, b.key));
+        List<Keyed<T>> page = paging(call).of(keyed);
+        Iterator<Keyed<T>> keys = page.iterator();
+        return source.documents(page.stream().map(Keyed::item).toList(), columns(call))
+                .map(document -> withValue(document, path, keys.next().key));
+    }
+
+    private static Map<String, @Nullable Object> withValue(
+            Map<String, @Nullable Object> document, List<String> path, @Nullable Object value) {
+        if (Objects.equals(Columns.valueAt(document, path), value)) {
+            return document;
+        }
+        Map<String, @Nullable Object> copy = new LinkedHashMap<>(document);
+        Columns.put(copy, path, value);
+        return copy;
     }
 
     // Lists that are merged from several nodes.
@@ -233,7 +216,7 @@ public final class Listing {
 
     /** As {@link #ofPart(Call)}, for only the fields that {@link #merged} needs, since a late page covers many items. */
     static Call ofPart(Call call, List<String> order) {
-        List<String> needed = neededFields(call);
+        List<String> needed = needed(call).fields();
         String columns = String.join(",", needed) + "," + String.join(",", order);
         return needed.isEmpty() || columns.length() > MAX_COLUMNS_CHARACTERS
                 ? ofPart(call)
@@ -269,7 +252,7 @@ public final class Listing {
         Map<String, @Nullable Object> page = map(sum.document());
         return paging(call)
                 .answer(
-                        columns(call, maps(page.get("items"))),
+                        select(call, maps(page.get("items"))),
                         count(page, "filtered_count"),
                         count(page, "total_count"));
     }
@@ -300,11 +283,12 @@ public final class Listing {
                 .orElseThrow();
         all.sort("true".equals(call.query("sort_reverse")) ? comparator.reversed() : comparator);
         Paging paging = paging(call);
-        return paging.answer(columns(call, paging.of(all)), filtered, total);
+        return paging.answer(select(call, paging.of(all)), filtered, total);
     }
 
     private static Comparator<Map<String, @Nullable Object>> by(String field) {
-        return Comparator.comparing(item -> at(item, field), Listing::compare);
+        List<String> path = Columns.steps(field);
+        return Comparator.comparing(item -> Columns.valueAt(item, path), Listing::compare);
     }
 
     private static int count(Map<?, ?> page, String field) {
@@ -330,20 +314,20 @@ public final class Listing {
 
     /** Responds with one document, reduced to the requested {@code columns}. */
     public static Answer of(Call call, Map<String, @Nullable Object> document) {
-        return Answer.of(columns(call, List.of(document)).get(0));
+        return Answer.of(columns(call).select(document));
     }
 
-    private static Predicate<String> filter(Call call) {
+    private static Optional<Predicate<String>> filter(Call call) {
         String name = call.query("name");
         if (name == null || name.isEmpty()) {
-            return any -> true;
+            return Optional.empty();
         }
         if ("true".equals(call.query("use_regex"))) {
             try {
                 NamePattern pattern = NamePattern.ofAnyCase(name);
                 ThreadMXBean threads = ManagementFactory.getThreadMXBean();
                 long deadline = threads.getCurrentThreadCpuTime() + MAX_FILTER_NANOS;
-                return text -> {
+                return Optional.of(text -> {
                     if (threads.getCurrentThreadCpuTime() > deadline) {
                         throw HttpError.badRequest("the pattern takes too long to match all names: simplify it");
                     }
@@ -352,22 +336,13 @@ public final class Listing {
                     } catch (NamePattern.TooCostlyException e) {
                         throw HttpError.badRequest(String.valueOf(e.getMessage()));
                     }
-                };
+                });
             } catch (PatternSyntaxException e) {
                 throw HttpError.badRequest("name is not a valid regular expression: " + e.getDescription());
             }
         }
         String part = name.toLowerCase(Locale.ROOT);
-        return text -> text.toLowerCase(Locale.ROOT).contains(part);
-    }
-
-    /** The value of a field, which may be nested, such as {@code message_stats.publish_details.rate}. */
-    private static @Nullable Object at(Map<?, ?> document, String path) {
-        Object value = document;
-        for (String step : path.split("\\.", -1)) {
-            value = value instanceof Map<?, ?> map ? map.get(step) : null;
-        }
-        return value;
+        return Optional.of(text -> text.toLowerCase(Locale.ROOT).contains(part));
     }
 
     /** Missing values sort first. Numbers are compared by value, and everything else as text. */
@@ -382,49 +357,11 @@ public final class Listing {
 
     /** Whether the response shows one of these fields of its items, or is sorted by one. */
     public static boolean needsAny(Call call, List<String> fields) {
-        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
-        return columns == null
-                || columns.isEmpty()
-                || Arrays.stream((columns + "," + parameter(call, "sort", MAX_SORT_CHARACTERS)).split(",", -1))
-                        .anyMatch(path -> fields.contains(path.split("\\.", -1)[0]));
+        return needed(call).hasAny(fields);
     }
 
-    private static List<Map<String, @Nullable Object>> columns(Call call, List<Map<String, @Nullable Object>> items) {
-        String columns = parameter(call, "columns", MAX_COLUMNS_CHARACTERS);
-        if (columns == null || columns.isEmpty()) {
-            return items;
-        }
-        List<String> wanted = Arrays.asList(columns.split(",", -1));
-        return items.stream().map(item -> only(item, wanted)).toList();
-    }
-
-    private static Map<String, @Nullable Object> only(Map<String, @Nullable Object> item, List<String> wanted) {
-        Map<String, @Nullable Object> some = new LinkedHashMap<>();
-        for (String path : wanted) {
-            String[] steps = path.split("\\.", -1);
-            if (at(item, path) == null && !item.containsKey(path)) {
-                continue;
-            }
-            Map<String, @Nullable Object> into = some;
-            for (int i = 0; i < steps.length - 1; i++) {
-                into = inner(into, steps[i]);
-            }
-            into.put(steps[steps.length - 1], at(item, path));
-        }
-        return some;
-    }
-
-    /**
-     * Returns a writable object under this name. An object that is already there is copied, because it may belong to
-     * the listed item and be immutable.
-     */
-    private static Map<String, @Nullable Object> inner(Map<String, @Nullable Object> into, String name) {
-        Map<String, @Nullable Object> inner = new LinkedHashMap<>();
-        if (into.get(name) instanceof Map<?, ?> there) {
-            there.forEach((key, value) -> inner.put(String.valueOf(key), value));
-        }
-        into.put(name, inner);
-        return inner;
+    private static List<Map<String, @Nullable Object>> select(Call call, List<Map<String, @Nullable Object>> items) {
+        return items.stream().map(columns(call)::select).toList();
     }
 
     private static Paging paging(Call call) {
@@ -467,18 +404,22 @@ public final class Listing {
         }
 
         Answer answer(List<Map<String, @Nullable Object>> items, int filtered, int total) {
+            return Answer.of(document(items, items.size(), filtered, total));
+        }
+
+        Object document(Object items, int shown, int filtered, int total) {
             if (page == 0) {
-                return Answer.of(items);
+                return items;
             }
             Map<String, Object> document = new LinkedHashMap<>();
             document.put("filtered_count", filtered);
-            document.put("item_count", items.size());
+            document.put("item_count", shown);
             document.put("items", items);
             document.put("page", page);
             document.put("page_count", (filtered + size - 1) / size);
             document.put("page_size", size);
             document.put("total_count", total);
-            return Answer.of(document);
+            return document;
         }
     }
 }

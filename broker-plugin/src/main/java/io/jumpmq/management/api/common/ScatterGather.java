@@ -330,7 +330,7 @@ public final class ScatterGather {
         for (MemberState member : members) {
             CompletableFuture<Reply> future = replies.get(member.member().id());
             if (member.member().id().equals(cluster.self())) {
-                all.add(new Part(member, own.document()));
+                all.add(new Part(member, ListResponse.materialize(own.document())));
             } else {
                 Reply reply = future == null ? null : await(future);
                 all.add(new Part(member, reply == null || reply.status != OK ? null : reply.document));
@@ -363,12 +363,12 @@ public final class ScatterGather {
         question.put("body", new String(call.body(), UTF_8));
         question.put("reason", call.header(REASON));
         return cluster.ask(member.member().id(), Json.write(question)).thenApply(answer -> {
-            Fields fields = Json.read(answer);
+            Map<String, @Nullable Object> fields = Listing.map(Json.plain(answer));
             return new Reply(
-                    (int) fields.number("status", 0),
-                    Json.plain(fields.node().get("document")),
-                    fields.text("error", ""),
-                    fields.text("reason", ""));
+                    (int) Listing.number(fields, "status"),
+                    fields.get("document"),
+                    Objects.toString(fields.get("error"), ""),
+                    Objects.toString(fields.get("reason"), ""));
         });
     }
 
@@ -390,8 +390,8 @@ public final class ScatterGather {
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
         try (HttpMemory.Reservation reserved = memory.reservation(user)) {
             Answer answer = part(question, user, reserved);
+            document.put("document", ListResponse.materialize(answer.document()));
             document.put("status", answer.status());
-            document.put("document", answer.document());
         } catch (AmqpException e) {
             refuse(document, HttpError.of(e));
         } catch (HttpError e) {

@@ -267,7 +267,7 @@ public final class OverviewResources {
     }
 
     private List<Map<String, String>> stuckQueues(Call call) {
-        return StuckQueue.all(node, covered(call), StuckQueue::hasStuckKeys)
+        return StuckQueue.in(node, covered(call))
                 .limit(MAX_STUCK_QUEUES)
                 .map(stuck -> Map.of(
                         "vhost", stuck.queue().vhost(), "name", stuck.queue().name()))
@@ -302,7 +302,7 @@ public final class OverviewResources {
         int queues = 0;
         for (VirtualHost vhost : covered(call)) {
             exchanges += vhost.exchanges().size();
-            queues += (int) vhost.ordinaryQueues().count();
+            queues += vhost.ordinaryQueueCount();
         }
         Map<String, Object> totals = new LinkedHashMap<>();
         totals.put("exchanges", exchanges);

@@ -1,5 +1,6 @@
 package io.jumpmq.management.api.problems;
 
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
 import io.jumpmq.management.api.status.ProblemKind.Severity;
@@ -42,9 +43,11 @@ public final class ProblemCounts {
     private final Map<List<String>, Long> counts;
     private final List<OfQueue> ofQueues;
 
-    public ProblemCounts(Node node) {
+    /** @param queues must include all of this node's queues that have a problem */
+    public ProblemCounts(Node node, List<QueueRecord> queues) {
         List<Map<String, @Nullable Object>> rows = new ArrayList<>();
-        new ProblemScan(node).forEachRow(node.broker().catalog().vhosts(), (vhost, queue) -> false, rows::add);
+        ProblemScan scan = new ProblemScan(node);
+        queues.forEach(queue -> rows.addAll(scan.rowsWithoutKeys(queue)));
         this.ofQueues = rows.stream()
                 .sorted(Problem.ORDER)
                 .map(row -> new OfQueue(

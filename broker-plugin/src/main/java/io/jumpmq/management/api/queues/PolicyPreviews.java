@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueChanges;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.management.api.common.Columns;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.parameters.PolicyResources;
 import io.jumpmq.management.http.Answer;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells what queues would lose if a policy were set or deleted. A deletion can lose messages too, because another policy then applies. */
 public final class PolicyPreviews {
+    private static final Columns CONTENTS =
+            Columns.of(List.of("messages_ready", "message_bytes_ready", "messages_dlx", "consumers"));
+
     private static final int MAX_NAMED_QUEUES = 5;
 
     private record Loss(String queue, long messages, List<String> texts) {}
@@ -71,7 +75,7 @@ public final class PolicyPreviews {
                         .equals(queue.policy().definition()))
                 .toList();
         List<Map<String, @Nullable Object>> documents =
-                queues.of(call.withoutQuery().withoutBody(), affected);
+                queues.of(call.withoutQuery().withoutBody(), affected, CONTENTS);
         List<Loss> losses = new ArrayList<>();
         for (int i = 0; i < affected.size(); i++) {
             QueueRecord queue = affected.get(i);

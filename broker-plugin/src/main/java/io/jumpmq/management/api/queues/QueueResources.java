@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.port.DeleteRequest;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.management.api.common.Columns;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
@@ -88,7 +89,7 @@ public final class QueueResources {
     }
 
     private Answer list(Call call, List<VirtualHost> vhosts) {
-        return Listing.together(
+        return Listing.from(
                 call,
                 vhosts.stream()
                         .flatMap(vhost -> call.asks("holding") ? vhost.queues().stream() : vhost.ordinaryQueues())
@@ -103,9 +104,18 @@ public final class QueueResources {
         if (queue == null) {
             throw HttpError.notFound();
         }
-        Map<String, @Nullable Object> map = new LinkedHashMap<>(
-                documents.withRingProblems(call).apply(List.of(queue)).get(0));
-        map.put("consumer_details", documents.consumers(call));
+        Columns columns = Listing.columns(call);
+        boolean listsConsumers = columns.hasAny(List.of("consumer_details"));
+        Map<String, @Nullable Object> map = documents
+                .withRingProblems(call)
+                .documents(List.of(queue), listsConsumers ? columns.and(List.of("consumers", "state")) : columns)
+                .toList()
+                .get(0);
+        if (listsConsumers) {
+            // The search reads all connections of all nodes.
+            boolean hasNone = Listing.number(map, "consumers") == 0 && !QueueFields.DOWN.equals(map.get("state"));
+            map.put("consumer_details", hasNone ? List.of() : documents.consumers(call));
+        }
         map.put("incoming", List.of());
         map.put("deliveries", List.of());
         return Listing.of(call, map);

@@ -6,6 +6,7 @@ import io.jumpmq.broker.catalog.IgnoredSettings;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.exchange.RingMember;
+import io.jumpmq.management.api.common.Columns;
 import io.jumpmq.management.api.common.Documents;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather;
@@ -42,6 +43,16 @@ import org.jspecify.annotations.Nullable;
 final class RingStatus {
 
     private static final int MAX_PROBLEMS = 200;
+
+    /** The fields of a queue's document that a {@link DestinationState} is made from. */
+    private static final Columns STATE = Columns.of(List.of(
+            "state",
+            ReplicaDocuments.REPLICATION,
+            "messages",
+            "messages_ready",
+            "messages_unacknowledged",
+            "consumers",
+            "message_stats"));
 
     private final Node node;
     private final QueueDocuments queues;
@@ -214,7 +225,7 @@ final class RingStatus {
                 .map(QueueRecord.class::cast)
                 .toList();
         Map<Destination, Map<String, @Nullable Object>> documents = new HashMap<>();
-        List<Map<String, @Nullable Object>> answers = queues.of(call, records);
+        List<Map<String, @Nullable Object>> answers = queues.of(call, records, STATE);
         for (int i = 0; i < records.size(); i++) {
             documents.put(records.get(i), answers.get(i));
         }

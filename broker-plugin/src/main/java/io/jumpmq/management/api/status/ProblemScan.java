@@ -6,13 +6,10 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.RingQueue;
+import io.jumpmq.management.node.RingQueueLookup;
 import io.jumpmq.security.Permission.Operation;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -22,31 +19,25 @@ import org.jspecify.annotations.Nullable;
 public final class ProblemScan {
     private final Node node;
     private final long nowMillis;
-    private final Map<String, Set<QueueRecord>> unservedByVhost = new HashMap<>();
+    private final RingQueueLookup rings;
 
     public ProblemScan(Node node) {
         this.node = node;
+        this.rings = new RingQueueLookup(node);
         this.nowMillis = node.clock().nowMillis();
     }
 
     /** Passes on the rows in the virtual hosts that the user sees. */
     public void forEachRow(Call call, Consumer<Map<String, @Nullable Object>> action) {
-        forEachRow(
-                call.visibleVhosts(),
-                (vhost, queue) -> call.authorization(vhost).allows(Operation.READ, queue.name()),
-                action);
+        for (VirtualHost vhost : call.visibleVhosts()) {
+            vhost.ordinaryQueues().forEach(queue -> rowsOf(call, vhost, queue).forEach(action));
+        }
     }
 
-    public void forEachRow(
-            Collection<VirtualHost> vhosts,
-            BiPredicate<VirtualHost, QueueRecord> readable,
-            Consumer<Map<String, @Nullable Object>> action) {
-        for (VirtualHost vhost : vhosts) {
-            vhost.ordinaryQueues()
-                    .forEach(queue -> rows(
-                                    vhost, queue, () -> readable.test(vhost, queue), () -> mayBeUnserved(vhost, queue))
-                            .forEach(action));
-        }
+    /** The rows of one queue, as a user sees them who may not read it. */
+    public List<Map<String, @Nullable Object>> rowsWithoutKeys(QueueRecord queue) {
+        VirtualHost vhost = node.broker().catalog().vhost(queue.vhost());
+        return vhost == null ? List.of() : rows(vhost, queue, () -> false, () -> mayBeUnserved(queue));
     }
 
     /** The rows of one queue, as the request's user may see them. */
@@ -55,15 +46,16 @@ public final class ProblemScan {
                 vhost,
                 queue,
                 () -> call.authorization(vhost).allows(Operation.READ, queue.name()),
-                () -> mayBeUnserved(vhost, queue));
+                () -> mayBeUnserved(queue));
     }
 
-    /** Few queues need to know this, and the first answer reads all rings of the virtual host. */
-    private boolean mayBeUnserved(VirtualHost vhost, QueueRecord queue) {
-        return unservedByVhost
-                .computeIfAbsent(
-                        vhost.name(), name -> RingQueue.matching(node, List.of(vhost), RingQueue::mayBeUnserved))
-                .contains(queue);
+    private boolean mayBeUnserved(QueueRecord queue) {
+        return rings.of(queue).stream().anyMatch(RingQueue::mayBeUnserved);
+    }
+
+    /** Whether a queue is on a ring and {@linkplain RingQueue#isUnserved unserved}. */
+    public boolean isUnserved(QueueRecord queue) {
+        return queue.port().figures().ready() > 0 && rings.of(queue).stream().anyMatch(RingQueue::isUnserved);
     }
 
     /** Adds the kind and the severity of a queue's most serious problem to its document. */

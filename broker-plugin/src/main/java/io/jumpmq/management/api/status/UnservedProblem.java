@@ -2,7 +2,6 @@ package io.jumpmq.management.api.status;
 
 import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.text.Amounts;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -10,29 +9,21 @@ import org.jspecify.annotations.Nullable;
 
 /** The row of a ring's queue that has messages and no consumer. */
 public final class UnservedProblem {
+    /** The fields that {@link #addTo} sets. */
+    public static final List<String> FIELDS = List.of("problem", "problem_severity");
+
     private UnservedProblem() {}
 
     /**
-     * Names this problem in the documents of the queues that have it. The nodes are asked only if a queue has no consumers, and
+     * Names this problem in a queue's document, if the queue has it. The nodes are asked only if the queue has no consumers, and
      * its leader has not named that as its problem.
      */
-    public static void addTo(List<Map<String, @Nullable Object>> documents, Supplier<UnservedQueues> unserved) {
+    public static void addTo(Map<String, @Nullable Object> document, Supplier<UnservedQueues> unserved) {
         String noConsumers = ProblemKind.NO_CONSUMERS.text();
-        Map<List<String>, Map<String, @Nullable Object>> candidates = new HashMap<>();
-        for (Map<String, @Nullable Object> document : documents) {
-            if (noConsumers.equals(document.get("verdict")) && !noConsumers.equals(document.get("problem"))) {
-                candidates.put(
-                        List.of(String.valueOf(document.get("vhost")), String.valueOf(document.get("name"))), document);
-            }
-        }
-        if (candidates.isEmpty()) {
-            return;
-        }
-        for (UnservedQueues.Queue queue : unserved.get().all()) {
-            Map<String, @Nullable Object> document = candidates.get(List.of(queue.vhost(), queue.name()));
-            if (document != null) {
-                Problem.name(document, of(queue));
-            }
+        if (noConsumers.equals(document.get("verdict")) && !noConsumers.equals(document.get("problem"))) {
+            unserved.get()
+                    .named(String.valueOf(document.get("vhost")), String.valueOf(document.get("name")))
+                    .ifPresent(queue -> Problem.name(document, of(queue)));
         }
     }
 

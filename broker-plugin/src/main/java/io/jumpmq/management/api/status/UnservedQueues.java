@@ -1,6 +1,7 @@
 package io.jumpmq.management.api.status;
 
 import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.FirstItems;
 import io.jumpmq.management.api.common.Listing;
@@ -11,13 +12,17 @@ import io.jumpmq.management.http.Answer;
 import io.jumpmq.management.http.Call;
 import io.jumpmq.management.node.Node;
 import io.jumpmq.management.node.RingQueue;
+import io.jumpmq.management.node.RingQueueLookup;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +70,7 @@ public final class UnservedQueues {
 
     private final List<Queue> all = new ArrayList<>();
     private final Map<List<String>, List<Queue>> abandonedByRing;
+    private final Map<List<String>, Queue> byName = new HashMap<>();
     private final long omitted;
 
     /** Merges the nodes' parts. */
@@ -89,12 +95,13 @@ public final class UnservedQueues {
                 .mapToLong(part -> Listing.number(Listing.map(part.document()), "omitted"))
                 .sum();
         all.sort(Comparator.comparing(Queue::name));
+        all.forEach(queue -> byName.put(List.of(queue.vhost, queue.name), queue));
         abandonedByRing = all.stream()
                 .filter(queue -> queue.state == State.ABANDONED)
                 .collect(Collectors.groupingBy(queue -> List.of(queue.vhost, queue.exchange)));
     }
 
-    /** Asks all nodes about the request's virtual hosts. A silent node delays that by a second. */
+    /** Asks all nodes about the request's virtual hosts, or only about the queue in its path. A silent node delays that by a second. */
     public static UnservedQueues gather(ScatterGather gathering, Call call) {
         return new UnservedQueues(
                 gathering.promptly(call.withoutQuery(), List.of(PART)).apply(PART));
@@ -123,17 +130,29 @@ public final class UnservedQueues {
 
     /** This node's part: its unserved queues, and the rings for which it leads a queue with a consumer. */
     public static Answer part(Node node, Call call) {
-        List<RingQueue> own = RingQueue.all(
-                node, call.path().containsKey("vhost") ? List.of(call.visibleVhost()) : call.visibleVhosts());
+        RingQueueLookup lookup = new RingQueueLookup(node);
+        if (!call.path().containsKey("name")) {
+            List<VirtualHost> vhosts =
+                    call.path().containsKey("vhost") ? List.of(call.visibleVhost()) : call.visibleVhosts();
+            return part(
+                    node,
+                    call,
+                    lookup.withBacklog(vhosts).toList(),
+                    vhosts.stream().flatMap(vhost -> vhost.exchanges().stream()).filter(ExchangeRecord::hasRing));
+        }
+        QueueRecord queue = call.visibleVhost().queue(call.at("name"));
+        return queue == null
+                ? part(node, call, List.of(), Stream.of())
+                : part(node, call, lookup.of(queue), lookup.ringsOf(queue).stream());
+    }
+
+    private static Answer part(Node node, Call call, List<RingQueue> own, Stream<ExchangeRecord> rings) {
         FirstItems<RingQueue> unserved =
                 new FirstItems<>((int) call.number(LIMIT, Integer.MAX_VALUE, 1, Integer.MAX_VALUE), MOST_SERIOUS_FIRST);
         own.stream().filter(RingQueue::mayBeUnserved).forEach(unserved::add);
         return Answer.of(Map.of(
                 "served",
-                own.stream()
-                        .filter(RingQueue::servesRing)
-                        .map(RingQueue::ring)
-                        .distinct()
+                rings.filter(ring -> RingQueue.served(node, ring).findAny().isPresent())
                         .map(ring -> Map.of("vhost", ring.vhost(), "exchange", ring.name()))
                         .toList(),
                 "queues",
@@ -158,6 +177,11 @@ public final class UnservedQueues {
 
     public List<Queue> all() {
         return all;
+    }
+
+    /** A queue by its name. If it is on several rings, this is its state on the last one. */
+    Optional<Queue> named(String vhost, String name) {
+        return Optional.ofNullable(byName.get(List.of(vhost, name)));
     }
 
     /** The number of queues that the nodes have left out because of the {@link #LIMIT}. */
