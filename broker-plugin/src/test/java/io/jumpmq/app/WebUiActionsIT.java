@@ -1,5 +1,6 @@
 package io.jumpmq.app;
 
+import io.jumpmq.testing.Timeouts;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -43,9 +44,30 @@ class WebUiActionsIT {
         Browser.play("web-ui-actions.js", scenario, broker, folder);
     }
 
+    private void declareStuckKeys() throws Exception {
+        Map<String, Object> arguments = Map.of(
+                "x-queue-type", "elastic",
+                "x-tenant-word", 1,
+                "x-dead-letter-exchange", "missing",
+                "x-outage-detection", false,
+                "x-delayed-retry-min", 3_600_000,
+                "x-delayed-retry-max", 3_600_000);
+        channel.queueDeclare("jobs", true, false, false, arguments);
+        channel.queueBind("jobs", "amq.topic", "#");
+        channel.confirmSelect();
+        for (int i = 0; i < 25; i++) {
+            String key = "t" + i % 2 + ".key-" + i;
+            channel.basicPublish("amq.topic", key, null, new byte[1]);
+            channel.basicPublish("amq.topic", key, null, new byte[1]);
+            channel.waitForConfirmsOrDie(Timeouts.MILLIS);
+            channel.basicReject(channel.basicGet("jobs", false).getEnvelope().getDeliveryTag(), true);
+        }
+    }
+
     @Test
     void everyDestructiveActionSaysHowManyAsksAgainIfMoreAndActsOnce() throws Exception {
         channel.queueDeclare("private", false, true, false, null);
+        declareStuckKeys();
         play("questions");
     }
 
@@ -65,6 +87,7 @@ class WebUiActionsIT {
 
     @Test
     void noPageShowsOldValuesAsCurrentBesideAnError() throws Exception {
+        declareStuckKeys();
         play("oldValues");
     }
 
