@@ -25,9 +25,7 @@ function link(vhost, type, name) {
 async function unbind(view, binding) {
     if (await acceptsUnbind(view, binding)) {
         const { vhost, source, destination_type, destination, properties_key } = binding;
-        await view.send("DELETE", ["bindings", vhost, "e", source, short(destination_type), destination, properties_key]);
-        notice("Binding removed.");
-        await view.refresh();
+        await view.change("DELETE", ["bindings", vhost, "e", source, short(destination_type), destination, properties_key], "Binding removed.");
     }
 }
 

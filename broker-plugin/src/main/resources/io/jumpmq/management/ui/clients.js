@@ -7,7 +7,6 @@ import { byteRate, bytes, count, dateTime, duration, rate } from "./format.js";
 import { acceptsClose } from "./harm.js";
 import { ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { notice } from "./notices.js";
 import { badge, badges, card, facts, pairs, table, unbroken } from "./parts.js";
 import { href } from "./routes.js";
 import { CHANNEL_RATES, chartsCard, DATA_RATES } from "./traffic.js";
@@ -123,9 +122,7 @@ export function connectionPage(view) {
     const charts = chartsCard(view, DATA_RATES);
     const close = async () => {
         if (await acceptsClose(view, name)) {
-            await view.deleteShown(["connections", name], { headers: { "x-reason": "Closed via management UI" } });
-            notice(`Connection ${name} closed.`);
-            location.hash = href("connections");
+            await view.deleteShown(["connections", name], `Connection ${name} closed.`, { headers: { "x-reason": "Closed via management UI" } });
         }
     };
     view.title(name);

@@ -51,7 +51,7 @@ export function definitionsPage(view) {
         ),
         card(
             "Import",
-            h("p", null, "Existing objects are not deleted. Rings are restored bucket by bucket, so every key is routed as it was at export."),
+            h("p", null, "Existing objects are not deleted. A new ring routes every key as it did at the export. An existing ring moves keys only where the file changes a weight."),
             form({
                 button: "Import…",
                 fields: [field("Into", to), field("File", file)],
@@ -59,7 +59,7 @@ export function definitionsPage(view) {
                     const chosen = file.files[0];
                     const sure = await confirm({
                         title: "Import these definitions?",
-                        told: "Users, permissions, policies and rings with the same name will be replaced.",
+                        told: "The file replaces the users, permissions, policies and shovels that have the same names, and sets the weights that are not pinned.",
                         name: chosen.name,
                         button: "Import",
                     });

@@ -1,4 +1,4 @@
-// The forms that add and edit an object. Adding replaces nothing, and editing changes only what the user has changed.
+// The forms that add, edit and delete an object. Adding replaces nothing, and editing changes only what the user has changed.
 //
 // A `kind` of object has:
 //   noun      what it is called, and `name(values)`, what one of them is called
@@ -10,8 +10,9 @@
 //   button    the text of the button that saves an edit; by default "Save"
 
 import { actionButton } from "./dialogs.js";
+import { h } from "./dom.js";
 import { sentence } from "./format.js";
-import { folded, form, group } from "./forms.js";
+import { checkbox, folded, form, group } from "./forms.js";
 import { difference, patched } from "./json.js";
 import { notice } from "./notices.js";
 import { card } from "./parts.js";
@@ -94,4 +95,16 @@ export function listEditor(view, kind) {
         open.querySelector("input, select").focus();
     };
     return { element, editButton: row => actionButton("Edit", () => edit(row), { label: `Edit ${title(kind, row)}` }) };
+}
+
+/**
+ * The form that deletes the object of a page, if `accepts(view, ...view.names)` resolves to true.
+ *
+ * @param conditions the labels of checkboxes, by the query parameters that they set
+ */
+export function deleteForm(view, resource, noun, accepts, { note, conditions = {} }) {
+    const boxes = group(Object.fromEntries(Object.entries(conditions).map(([name, label]) => [name, checkbox(label)])));
+    const remove = () => view.deleteShown([resource, ...view.names], `${noun} ${view.names.at(-1)} deleted.`, { query: boxes.value() });
+    const submit = async () => (await accepts(view, ...view.names)) && remove();
+    return form({ button: "Delete…", kind: "danger", fields: [note && h("p", null, note), boxes.element], submit });
 }

@@ -134,15 +134,9 @@ export class ElasticMembers {
     }
 
     /** Resolves to the document of the members, or to null if the queue has no leader. */
-    async fetch() {
-        try {
-            return await this.#view.get(this.#path);
-        } catch (error) {
-            if (error.status === UNAVAILABLE) {
-                return null; // The queue is changing its leader; the rest of its page is still valid.
-            }
-            throw error;
-        }
+    fetch() {
+        // While the queue changes its leader, the rest of its page is still valid.
+        return this.#view.getOr(this.#path, {}, error => (error.status === UNAVAILABLE ? null : Promise.reject(error)));
     }
 
     #mark(key) {

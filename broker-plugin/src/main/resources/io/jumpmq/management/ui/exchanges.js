@@ -5,12 +5,13 @@ import { argumentsEditor } from "./arguments.js";
 import { bindingsTable, bindTo, hasRing } from "./bindings.js";
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
+import { deleteForm } from "./editor.js";
 import { count, rate } from "./format.js";
 import { checkbox, choice, field, folded, form, joined, textInput } from "./forms.js";
 import { acceptsExchangeDeletion } from "./harm.js";
 import { conflictNotes, ignoredNotes } from "./ignored.js";
 import { listing } from "./listing.js";
-import { attempt, notice } from "./notices.js";
+import { attempt } from "./notices.js";
 import { badges, card, facts, pairs } from "./parts.js";
 import { publishForm } from "./publish.js";
 import { exchangeHref, href } from "./routes.js";
@@ -77,8 +78,7 @@ function declareForm(view) {
         field("Header or property name", hashedName),
         ordered.element,
     );
-    const durable = checkbox("Durable", {});
-    durable.input.checked = true;
+    const durable = checkbox("Durable", { checked: true });
     const autoDelete = checkbox("Auto-delete when the last binding is removed", {});
     const internal = checkbox("Internal: clients cannot publish to it", {});
     const args = argumentsEditor("Arguments", { "alternate-exchange": "text", "x-delayed-type": "text", "hash-seed": "number" });
@@ -107,8 +107,7 @@ function declareForm(view) {
             const flags = { durable: durable.input.checked, auto_delete: autoDelete.input.checked, internal: internal.input.checked };
             const body = { type: type.value, ...flags, arguments: joined(isRing ? own : {}, args.value()) };
             const { created } = await view.send("PUT", ["exchanges", vhost.value, name.value], { body });
-            notice(`Exchange ${name.value} ${created ? "declared" : "exists already, so nothing has changed"}.`);
-            await view.refresh();
+            await view.finish(`Exchange ${name.value} ${created ? "declared" : "exists already, so nothing has changed"}.`);
         },
     });
 }
@@ -129,6 +128,7 @@ export function exchangePage(view) {
     const incoming = h("div");
     const bind = h("div");
     const publish = folded("Publish a message", publishForm(view, vhost, name));
+    const deletion = deleteForm(view, "exchanges", "Exchange", acceptsExchangeDeletion, { conditions: { "if-unused": "Only if nothing is bound to it" } });
     const links = h("span");
     const charts = chartsCard(view, messageRates("publish_in", "publish_out"));
     view.title(isDefault ? shownName("") : name, links);
@@ -139,7 +139,7 @@ export function exchangePage(view) {
         card("Outgoing bindings", outgoing, bind),
         card("Incoming bindings", incoming),
         publish,
-        view.may("configure") && !name.startsWith("amq.") && folded("Delete this exchange", deleteForm(view, vhost, name)),
+        view.may("configure") && !name.startsWith("amq.") && folded("Delete this exchange", deletion),
     );
     view.live(async () => {
         const exchange = await view.get(["exchanges", vhost, name], charts.query());
@@ -171,21 +171,5 @@ export function exchangePage(view) {
                 : bindingsTable(view, { caption: "Outgoing bindings", side: "destination", bindings: from, weights }),
         );
         patch(incoming, bindingsTable(view, { caption: "Incoming bindings", side: "source", bindings: to }));
-    });
-}
-
-function deleteForm(view, vhost, name) {
-    const unused = checkbox("Only if nothing is bound to it", {});
-    return form({
-        button: "Delete…",
-        kind: "danger",
-        fields: [unused.element],
-        submit: async () => {
-            if (await acceptsExchangeDeletion(view, vhost, name)) {
-                await view.deleteShown(["exchanges", vhost, name], { query: unused.input.checked ? { "if-unused": true } : {} });
-                notice(`Exchange ${name} deleted.`);
-                location.hash = href("exchanges");
-            }
-        },
     });
 }

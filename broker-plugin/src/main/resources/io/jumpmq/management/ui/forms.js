@@ -1,6 +1,6 @@
 // Forms and their fields.
 
-import { h, newId } from "./dom.js";
+import { h, newId, patch } from "./dom.js";
 import { attempt } from "./notices.js";
 
 /** A control with its label, which may have a hint. */
@@ -23,6 +23,16 @@ export function textInput(attributes) {
     return h("input", { autocomplete: "off", autocapitalize: "none", spellcheck: "false", ...attributes });
 }
 
+/** A field for the name of a queue or an exchange, as `type` says, and the list of the names that it suggests. */
+export function destinationInput(view, vhost, type) {
+    const known = h("datalist", { id: newId("destinations") });
+    const onfocus = async () => {
+        const { items } = await view.get([`${type.value}s`, vhost], { page: 1, page_size: 500, columns: "name" });
+        patch(known, items.map(one => h("option", { value: one.name })));
+    };
+    return [textInput({ list: known.id, required: true, onfocus }), known];
+}
+
 export function choice(options, attributes) {
     const select = h(
         "select",
@@ -39,9 +49,8 @@ export function choice(options, attributes) {
 }
 
 export function checkbox(label, attributes) {
-    const input = h("input", { type: "checkbox", ...attributes });
     const id = newId("check");
-    input.id = id;
+    const input = h("input", { type: "checkbox", id, ...attributes });
     return { input, element: h("div", { class: "check" }, input, h("label", { for: id }, label)) };
 }
 
@@ -77,25 +86,15 @@ export function joined(own, rows) {
 }
 
 /** A form that is busy while what it asks for is under way, and says what came of it. */
-export function form({ fields, button, kind = "primary", submit }) {
+export function form({ fields, button, kind = "primary", submit, isInline = false }) {
     const press = h("button", { class: kind }, button);
-    return h(
-        "form",
-        {
-            class: "form",
-            onsubmit: async event => {
-                event.preventDefault();
-                press.disabled = true;
-                try {
-                    await attempt(() => submit(event.target));
-                } finally {
-                    press.disabled = false;
-                }
-            },
-        },
-        fields,
-        h("div", { class: "actions" }, press),
-    );
+    const onsubmit = async event => {
+        event.preventDefault();
+        press.disabled = true;
+        await attempt(submit);
+        press.disabled = false;
+    };
+    return h("form", { class: isInline ? "inline" : "form", onsubmit }, fields, h("div", { class: "actions" }, press));
 }
 
 /** A form that is unfolded when it is needed. */

@@ -1,11 +1,10 @@
 // The forms that take messages out of a queue.
 
-import { h, newId, patch } from "./dom.js";
+import { h } from "./dom.js";
 import { counted } from "./format.js";
-import { choice, field, form, textInput } from "./forms.js";
+import { choice, destinationInput, field, form, textInput } from "./forms.js";
 import { acceptsTaking } from "./harm.js";
 import { shownMessage, whyNoMessage } from "./messages.js";
-import { notice } from "./notices.js";
 
 const WITHHELD = "The queue has more messages than it has handed out. An elastic queue hands out one message of a key at a time, and one answer has a limited size. Peek shows the others.";
 
@@ -49,18 +48,10 @@ export function getForm(view, vhost, name) {
 const MOVED_AT_ONCE = 1000;
 
 export function moveForm(view, vhost, name) {
-    const known = h("datalist", { id: newId("destinations") });
     const key = textInput({});
     const keyField = field("With routing key", key, "Leave empty to keep each message's routing key.");
     const type = choice(["queue", "exchange"], { onchange: () => (keyField.hidden = type.value === "queue") });
-    const destination = textInput({
-        list: known.id,
-        required: true,
-        onfocus: async () => {
-            const { items } = await view.get([`${type.value}s`, vhost], { page: 1, page_size: 500, columns: "name" });
-            patch(known, items.map(one => h("option", { value: one.name })));
-        },
-    });
+    const [destination, known] = destinationInput(view, vhost, type);
     keyField.hidden = true;
     const amount = textInput({ type: "number", min: 1, placeholder: "all ready messages" });
     return form({
@@ -93,8 +84,7 @@ export function moveForm(view, vhost, name) {
             }
             const told = `${counted(moved, "message")} moved to ${destination.value}`;
             const rest = moved < Math.max(1, wanted) ? ` ${whyNoMessage(await view.get(["queues", vhost, name]))}` : "";
-            notice(stopped === null ? `${told}.${rest}` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
-            await view.refresh();
+            await view.finish(stopped === null ? `${told}.${rest}` : `${told}; stopped at the next one: ${stopped}.`, stopped === null ? "done" : "problem");
         },
     });
 }

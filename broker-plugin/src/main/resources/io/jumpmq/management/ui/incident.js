@@ -2,7 +2,6 @@
 // A banner's button carries out the first step of that advice. If the broker cannot take that step, the banner has none.
 
 import { mayManage } from "./access.js";
-import { ApiError } from "./api.js";
 import { actionButton as button } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { counted, duration } from "./format.js";
@@ -37,15 +36,9 @@ export async function listedProblems(view, queue) {
     if (!queue.problem || queue.problem === "paused") {
         return [];
     }
-    try {
-        const { problems } = await view.get(["problems"]);
-        return problems.filter(row => row.type === "queue" && row.vhost === queue.vhost && row.name === queue.name && row.kind !== "paused");
-    } catch (error) {
-        if (error instanceof ApiError) {
-            return []; // The banner then only names the problem.
-        }
-        throw error;
-    }
+    // Without the list, the banner only names the problem.
+    const { problems } = await view.getOr(["problems"], {}, () => ({ problems: [] }));
+    return problems.filter(row => row.type === "queue" && row.vhost === queue.vhost && row.name === queue.name && row.kind !== "paused");
 }
 
 /** The banner of a problem that the broker has not explained. */

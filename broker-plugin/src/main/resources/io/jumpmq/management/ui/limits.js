@@ -6,7 +6,6 @@ import { h, patch } from "./dom.js";
 import { listEditor } from "./editor.js";
 import { count } from "./format.js";
 import { choice, field, textInput } from "./forms.js";
-import { notice } from "./notices.js";
 import { card, table } from "./parts.js";
 
 /** Adds the card with the limits of either virtual hosts or users, and returns the function that updates them. */
@@ -24,9 +23,7 @@ function section(view, { kind, noun, owner, names, scope = [] }) {
     });
     const remove = async row => {
         if (await confirm({ title: "Remove this limit?", told: `${noun} ${row.owner} will have no limit ${row.name}.`, button: "Remove", kind: "danger" })) {
-            await view.send("DELETE", [resource, row.owner, row.name]);
-            notice(`Limit ${row.name} of ${row.owner} removed.`);
-            await view.refresh();
+            await view.change("DELETE", [resource, row.owner, row.name], `Limit ${row.name} of ${row.owner} removed.`);
         }
     };
     const columns = [

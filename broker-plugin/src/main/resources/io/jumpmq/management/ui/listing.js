@@ -5,6 +5,7 @@ import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
 import { checkbox, choice, field, textInput } from "./forms.js";
 import { pager, table } from "./parts.js";
+import { replaceQuery } from "./routes.js";
 
 const PAGE_SIZES = ["50", "100", "500"];
 
@@ -29,14 +30,13 @@ export function listing(view, { resource, inVhost = vhost => [...resource.split(
         const query = Object.entries(state).filter(
             ([name, value]) => value && value !== "" && !(name === "page" && value === 1) && value !== PAGE_SIZES[0],
         );
-        view.setQuery(new URLSearchParams(query));
+        replaceQuery(new URLSearchParams(query));
         return view.refresh();
     };
     const singular = noun.toLowerCase().replace(/s$/, "");
     const result = h("div");
     const chosen = new ColumnChoice(resource, columns, () => view.refresh());
-    const regex = checkbox("Regular expression", { onchange: event => change({ regex: event.target.checked }) });
-    regex.input.checked = state.regex;
+    const regex = checkbox("Regular expression", { checked: state.regex, onchange: event => change({ regex: event.target.checked }) });
     const filter = textInput({
         type: "search",
         value: state.name,

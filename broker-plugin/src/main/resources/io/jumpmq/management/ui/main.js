@@ -7,7 +7,7 @@ import { h, inert, patch } from "./dom.js";
 import { keepTablesFitted } from "./fit.js";
 import { time } from "./format.js";
 import { notice } from "./notices.js";
-import { current, href, replaceQuery } from "./routes.js";
+import { current, href } from "./routes.js";
 import { channelPage, channelsPage, connectionPage, connectionsPage, consumersPage } from "./clients.js";
 import { definitionsPage } from "./definitions.js";
 import { exchangePage, exchangesPage } from "./exchanges.js";
@@ -105,6 +105,11 @@ class View {
         return call("GET", path, { query, signal: this.left.signal });
     }
 
+    /** Reads a part that the page can do without. If the broker does not give it, resolves to the result of `otherwise(error)`. */
+    getOr(path, query, otherwise) {
+        return this.get(path, query).catch(error => (error instanceof ApiError ? otherwise(error) : Promise.reject(error)));
+    }
+
     /** Reads what a change is based on. The node first catches up with its cluster. */
     getCurrent(path, query) {
         return call("GET", path, { query, headers: { "x-catch-up": "true" } });
@@ -115,8 +120,20 @@ class View {
         return call(method, path, options);
     }
 
-    /** Deletes the object that this page shows. The page does not refresh meanwhile, because it would report the object as missing. */
-    async deleteShown(path, options) {
+    /** Says what an action has done, and shows the new state. */
+    finish(text, kind) {
+        notice(text, kind);
+        return this.refresh();
+    }
+
+    /** Makes a change whose success says everything about its result. */
+    async change(method, path, done, options) {
+        await call(method, path, options);
+        await this.finish(done);
+    }
+
+    /** Deletes the object that this page shows, and returns to its list. The page does not refresh meanwhile, because it would report the object as missing. */
+    async deleteShown(path, done, options) {
         this.leave();
         try {
             await call("DELETE", path, options);
@@ -127,10 +144,8 @@ class View {
             }
             throw error;
         }
-    }
-
-    setQuery(query) {
-        replaceQuery(query);
+        notice(done);
+        location.hash = href(path[0]);
     }
 
     /** Shows the cluster's name in the header. */

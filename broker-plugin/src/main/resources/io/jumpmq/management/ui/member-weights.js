@@ -4,7 +4,6 @@ import { confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { counted, percent } from "./format.js";
 import { field, form, textInput } from "./forms.js";
-import { notice } from "./notices.js";
 
 function effect({ moved, messages_moved, moved_message_share, moved_hot_keys = [], unknown_members }) {
     return [
@@ -36,8 +35,7 @@ export function memberWeightForm(view, path, weights) {
             if (await confirm({ title: "Change this weight?", told: effect(preview), button: "Apply" })) {
                 await view.send("PUT", [...path, "weights"], { body });
                 isTyped = false;
-                notice(`Weight of ${member.value} changed.${preview.unknown_members.length > 0 ? " No member has this id now." : ""}`);
-                await view.refresh();
+                await view.finish(`Weight of ${member.value} changed.${preview.unknown_members.length > 0 ? " No member has this id now." : ""}`);
             }
         },
     });

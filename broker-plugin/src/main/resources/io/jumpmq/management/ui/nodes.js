@@ -199,8 +199,7 @@ function settingsCard(view, name) {
         { title: "Source", minor: true, cell: setting => (setting.is_set ? badge("set", "change") : "default") },
     ];
     let all = [];
-    const onlySet = checkbox("Hide defaults", { onchange: () => draw() });
-    onlySet.input.checked = true;
+    const onlySet = checkbox("Hide defaults", { checked: true, onchange: () => draw() });
     const filter = textInput({ type: "search", oninput: () => draw() });
     const draw = () =>
         patch(

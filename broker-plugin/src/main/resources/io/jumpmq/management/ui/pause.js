@@ -4,7 +4,6 @@ import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { duration } from "./format.js";
 import { choice, field, form } from "./forms.js";
-import { notice } from "./notices.js";
 import { banner, buttonRow } from "./parts.js";
 
 const EFFECT = "Consumers get no more messages. Publishing continues.";
@@ -25,8 +24,7 @@ async function send(view, vhost, name, verb, body) {
     const { state, back_off_milliseconds: backOff } = await view.get(["queues", vhost, name], { columns: "state,back_off_milliseconds" });
     await view.send("PUT", ["queues", vhost, name, verb], { body });
     const isIdle = verb === "resume" && state === "running" && backOff === undefined;
-    notice(isIdle ? `Queue ${name} was not paused.` : `Queue ${name} ${verb}d.${verb === "pause" && state === "paused" ? " This replaces its earlier pause." : ""}`);
-    await view.refresh();
+    await view.finish(isIdle ? `Queue ${name} was not paused.` : `Queue ${name} ${verb}d.${verb === "pause" && state === "paused" ? " This replaces its earlier pause." : ""}`);
 }
 
 export const resumeQueue = (view, vhost, name) => send(view, vhost, name, "resume");

@@ -6,7 +6,6 @@ import { h, patch } from "./dom.js";
 import { listEditor } from "./editor.js";
 import { sentence } from "./format.js";
 import { field, textInput } from "./forms.js";
-import { notice } from "./notices.js";
 import { card, table, warning } from "./parts.js";
 import { href } from "./routes.js";
 
@@ -83,8 +82,6 @@ async function clear(view, kind, row, name) {
     if (sure) {
         // Without the parameter, the broker would clear the user's topic permissions for all exchanges.
         const query = new URLSearchParams(kind.hasExchange ? { exchange: row.exchange } : {});
-        await view.send("DELETE", [kind.resource, row.vhost, row.user], { query });
-        notice(`${capitalized(kind.noun)} cleared.`);
-        await view.refresh();
+        await view.change("DELETE", [kind.resource, row.vhost, row.user], `${capitalized(kind.noun)} cleared.`, { query });
     }
 }

@@ -10,7 +10,6 @@ import { choice, field, textInput } from "./forms.js";
 import { acceptsPolicy, acceptsPolicyDeletion } from "./harm.js";
 import { conflictNotes, ignoredNotes, protectionNote } from "./ignored.js";
 import { operatorPolicyKeys, policyKeys } from "./keys.js";
-import { notice } from "./notices.js";
 import { card, pairs, table } from "./parts.js";
 
 const QUEUES = ["queues", "classic_queues", "quorum_queues", "streams"];
@@ -52,9 +51,7 @@ function section(view, title, sort, mayChange) {
     view.add(card(title, list, mayChange && editor.element));
     const remove = async policy => {
         if (await acceptsPolicyDeletion(view, [resource, policy.vhost, policy.name])) {
-            await view.send("DELETE", [resource, policy.vhost, policy.name]);
-            notice(`Policy ${policy.name} deleted.`);
-            await view.refresh();
+            await view.change("DELETE", [resource, policy.vhost, policy.name], `Policy ${policy.name} deleted.`);
         }
     };
     const columns = [

@@ -3,7 +3,6 @@
 import { h } from "./dom.js";
 import { argumentsEditor } from "./arguments.js";
 import { choice, field, form, joined, textInput } from "./forms.js";
-import { notice } from "./notices.js";
 
 const PROPERTIES = {
     content_type: "text",
@@ -54,8 +53,7 @@ export function publishForm(view, vhost, exchange, queue) {
                     properties: joined({ delivery_mode: Number(mode.value), headers: headers.value() }, properties.value()),
                 },
             });
-            notice(routed ? "Published and routed." : "Published, but not routed to any queue.", routed ? "done" : "problem");
-            await view.refresh();
+            await view.finish(routed ? "Published and routed." : "Published, but not routed to any queue.", routed ? "done" : "problem");
         },
     });
 }

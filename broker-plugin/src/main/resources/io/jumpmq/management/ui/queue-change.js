@@ -7,7 +7,6 @@ import { form } from "./forms.js";
 import { lossBanners, lossHarm } from "./harm.js";
 import { toJson } from "./json.js";
 import { changeableArguments } from "./keys.js";
-import { notice } from "./notices.js";
 import { table, warning } from "./parts.js";
 
 const shown = value => (value === null ? "none" : h("code", null, toJson(value)));
@@ -57,8 +56,7 @@ export function changeForm(view, vhost, name) {
         if (preview) {
             const result = await view.send("PATCH", path, { body: { arguments: changed, confirm: preview.losses.length > 0 } });
             fill(result.arguments);
-            notice(`Queue ${name} ${result.changes.length > 0 ? "changed" : "already had these arguments"}.`);
-            await view.refresh();
+            await view.finish(`Queue ${name} ${result.changes.length > 0 ? "changed" : "already had these arguments"}.`);
         }
     };
     const fields = [h("p", null, "The queue keeps its messages, bindings and consumers."), editor.element];

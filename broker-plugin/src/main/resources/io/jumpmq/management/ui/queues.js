@@ -7,6 +7,7 @@ import { bindFrom, bindingsTable } from "./bindings.js";
 import { consumerKey, CONSUMERS_OF_QUEUE } from "./clients.js";
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
+import { deleteForm } from "./editor.js";
 import { settingsCard } from "./effective-settings.js";
 import { ElasticMembers } from "./elastic.js";
 import { bytes, count, counted, duration, rate } from "./format.js";
@@ -20,7 +21,6 @@ import { keyBacklogForms } from "./key-backlog.js";
 import { queueArguments } from "./keys.js";
 import { listing } from "./listing.js";
 import { peekForm, redriveForm } from "./messages.js";
-import { notice } from "./notices.js";
 import { isDown, outageBanner } from "./outage.js";
 import { badges, facts, pairs, table, unbroken } from "./parts.js";
 import { pauseBanner, pauseForm } from "./pause.js";
@@ -144,8 +144,7 @@ function declareForm(view) {
     const type = typeFields();
     const vhost = vhostChoice(view.vhost, { isOffered: one => may(one, null, "configure") });
     const name = textInput({ required: true });
-    const durable = checkbox("Durable", {});
-    durable.input.checked = true;
+    const durable = checkbox("Durable", { checked: true });
     const autoDelete = checkbox("Auto-delete when the last consumer unsubscribes", {});
     const args = argumentsEditor("Arguments", queueArguments(view));
     return form({
@@ -155,8 +154,7 @@ function declareForm(view) {
             const { created } = await view.send("PUT", ["queues", vhost.value, name.value], {
                 body: { durable: durable.input.checked, auto_delete: autoDelete.input.checked, arguments: type.addTo(args.value()) },
             });
-            notice(`Queue ${name.value} ${created ? "declared" : "exists already, so nothing has changed"}.`);
-            await view.refresh();
+            await view.finish(`Queue ${name.value} ${created ? "declared" : "exists already, so nothing has changed"}.`);
         },
     });
 }
@@ -196,6 +194,8 @@ export function queuePage(view) {
     const summary = h("p", { class: "queue-summary" });
     const [reads, changes, configures] = [view.may("read"), view.may("read", "write"), view.may("configure")];
     const passesOn = reads && may(vhost, null, "write");
+    const conditions = { "if-unused": "Only if it has no consumers", "if-empty": "Only if it is empty" };
+    const deletion = deleteForm(view, "queues", "Queue", acceptsQueueDeletion, { conditions });
     const menu = new ActionMenu({
         Messages: {
             publish: may(vhost, "amq.default", "write") && { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
@@ -211,7 +211,7 @@ export function queuePage(view) {
         Queue: {
             pause: changes && { title: "Pause this queue", content: pauseForm(view, vhost, name) },
             change: configures && { title: "Change this queue", ...changeForm(view, vhost, name) },
-            purge: (reads || configures) && { title: "Purge or delete this queue", content: [reads && purgeForm(view, vhost, name), configures && deleteForm(view, vhost, name)] },
+            purge: (reads || configures) && { title: "Purge or delete this queue", content: [reads && purgeForm(view, vhost, name), configures && deletion] },
         },
     });
     const incident = new Incident(view, { stuck, tenants });
@@ -300,26 +300,7 @@ function purgeForm(view, vhost, name) {
         submit: async () => {
             if (await acceptsPurge(view, vhost, name)) {
                 const { purged } = await view.send("DELETE", ["queues", vhost, name, "contents"], { query: { report: true } });
-                notice(purged === 0 ? `Queue ${name} had no ready message, so nothing was purged.` : `${counted(purged, "message")} purged from ${name}.`);
-                await view.refresh();
-            }
-        },
-    });
-}
-
-function deleteForm(view, vhost, name) {
-    const unused = checkbox("Only if it has no consumers", {});
-    const empty = checkbox("Only if it is empty", {});
-    return form({
-        button: "Delete…",
-        kind: "danger",
-        fields: [unused.element, empty.element],
-        submit: async () => {
-            if (await acceptsQueueDeletion(view, vhost, name)) {
-                const query = { ...(unused.input.checked && { "if-unused": true }), ...(empty.input.checked && { "if-empty": true }) };
-                await view.deleteShown(["queues", vhost, name], { query });
-                notice(`Queue ${name} deleted.`);
-                location.hash = href("queues");
+                await view.finish(purged === 0 ? `Queue ${name} had no ready message, so nothing was purged.` : `${counted(purged, "message")} purged from ${name}.`);
             }
         },
     });

@@ -4,21 +4,15 @@ import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { field, textInput } from "./forms.js";
 import { helpFor } from "./help.js";
-import { notice } from "./notices.js";
 import { banner, buttonRow } from "./parts.js";
 import { pauseAfterAsking, resumeQueue } from "./pause.js";
 import { confirmRingChange, outcomeOf, previewWeights, setWeights } from "./ring-forecast.js";
 import { retire } from "./ring-retirements.js";
+import { restartShovel } from "./shovels.js";
 import { KeyActions } from "./stuck-actions.js";
 import { resumeTenant } from "./tenants.js";
 
 const queuePath = row => ["queues", row.vhost, row.name];
-
-async function send(view, method, path, body, done) {
-    await view.send(method, path, { body });
-    notice(done);
-    await view.refresh();
-}
 
 /** The field for each rule by which a row proposes to limit a tenant. */
 const LIMITS = {
@@ -34,7 +28,7 @@ async function limitTenant(view, row, rule) {
     ];
     if (await confirm({ title: `Limit the tenant “${row.tenant}”?`, told, button: "Limit" })) {
         const overrides = { [row.tenant]: { [rule]: limit.value.trim() } };
-        await send(view, "PUT", [...queuePath(row), "tenants", "overrides"], { overrides }, "The tenant is limited.");
+        await view.change("PUT", [...queuePath(row), "tenants", "overrides"], "The tenant is limited.", { body: { overrides } });
     }
 }
 
@@ -43,8 +37,7 @@ async function setWeight(view, row, weight, pin) {
     const question = { title: `${pin ? "Pin" : "Set"} the weight of ${row.name} at ${weight}?`, button: pin ? "Set and pin" : "Set" };
     const preview = await confirmRingChange(question, () => previewWeights(view, row.vhost, row.exchange, weights));
     if (preview) {
-        notice(`Applied: ${outcomeOf(await setWeights(view, row.vhost, row.exchange, preview, { weights, pin }))}`);
-        await view.refresh();
+        await view.finish(`Applied: ${outcomeOf(await setWeights(view, row.vhost, row.exchange, preview, { weights, pin }))}`);
     }
 }
 
@@ -77,10 +70,8 @@ export function remedy(view, row) {
             return actionButton("Resume the queue", () => resumeQueue(view, row.vhost, row.name));
         case "tenant_paused":
             return hasTenant && actionButton("Resume the tenant", () => resumeTenant(view, [...queuePath(row), "tenants"], row.tenant));
-        case "shovel_stopped": {
-            const path = ["shovels", "vhost", row.vhost, row.name, "restart"];
-            return actionButton("Restart the shovel", () => send(view, "DELETE", path, undefined, "The shovel is restarting."));
-        }
+        case "shovel_stopped":
+            return actionButton("Restart the shovel", () => restartShovel(view, row));
         default:
             return null;
     }

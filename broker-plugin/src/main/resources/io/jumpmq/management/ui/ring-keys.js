@@ -2,8 +2,7 @@
 
 import { h, patch } from "./dom.js";
 import { count, counted } from "./format.js";
-import { field, textInput } from "./forms.js";
-import { attempt } from "./notices.js";
+import { field, form, textInput } from "./forms.js";
 import { stateBadge } from "./outage.js";
 import { facts } from "./parts.js";
 
@@ -46,61 +45,32 @@ export class KeyTester {
     #describe;
     #located;
     #key = null;
+    #input = textInput({ required: true, placeholder: "order-42" });
+    #result = h("div", { class: "located", role: "status" });
 
     constructor(view, path, describe, located) {
         this.#view = view;
         this.#path = path;
         this.#describe = describe;
         this.#located = located;
-        this.result = h("div", { class: "located", role: "status" });
-        this.input = textInput({ required: true, placeholder: "order-42" });
-        this.element = h(
-            "div",
-            null,
-            h(
-                "form",
-                {
-                    class: "inline",
-                    onsubmit: event => {
-                        event.preventDefault();
-                        attempt(() => this.locate(this.input.value));
-                    },
-                },
-                field("Key", this.input),
-                h("button", { class: "primary" }, "Locate"),
-            ),
-            this.result,
-        );
+        const search = form({ button: "Locate", fields: field("Key", this.#input), submit: () => this.locate(this.#input.value), isInline: true });
+        this.element = h("div", null, search, this.#result);
     }
 
     /** Asks where a key goes. */
     async locate(key) {
-        this.input.value = key;
+        this.#input.value = key;
         this.#key = key;
-        await this.#ask();
+        await this.refresh();
     }
 
-    /** The ring is another one: so may be the answer. */
-    async ringChanged() {
+    /** Asks again for the last key, whose place may have changed. */
+    async refresh() {
         if (this.#key !== null) {
-            await this.#ask();
+            const missing = error => (error.status === 404 ? { error } : Promise.reject(error));
+            const found = await this.#view.getOr([...this.#path, "locate"], { key: this.#key }, missing);
+            patch(this.#result, found.error ? h("p", { class: "empty" }, found.error.message) : this.#describe(found));
+            this.#located(found.error ? null : found);
         }
-    }
-
-    async #ask() {
-        const key = this.#key;
-        let found;
-        try {
-            found = await this.#view.get([...this.#path, "locate"], { key });
-        } catch (error) {
-            if (error.status !== 404) {
-                throw error;
-            }
-            patch(this.result, h("p", { class: "empty" }, error.message));
-            this.#located(null);
-            return;
-        }
-        patch(this.result, this.#describe(found));
-        this.#located(found);
     }
 }

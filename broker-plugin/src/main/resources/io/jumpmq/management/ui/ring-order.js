@@ -5,7 +5,6 @@ import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, counted, someOf } from "./format.js";
 import { help } from "./help.js";
-import { notice } from "./notices.js";
 import { badge, card, shortTable } from "./parts.js";
 import { href } from "./routes.js";
 
@@ -18,8 +17,7 @@ async function release(view, ring) {
     const told = "Deliveries resume at once, so the keys that moved may be processed out of order.";
     if (await confirm({ title: `Release ${counted(ring.waiting_queues, "queue")}?`, told, button: "Release", kind: "danger" })) {
         const { released } = await view.send("POST", ["rings", ring.vhost, ring.exchange, "release"], { body: {} });
-        notice(`Released ${counted(released.length, "queue")}.`);
-        await view.refresh();
+        await view.finish(`Released ${counted(released.length, "queue")}.`);
     }
 }
 

@@ -5,16 +5,13 @@ import { actionButton, confirm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
 import { help } from "./help.js";
-import { notice } from "./notices.js";
 import { card, table } from "./parts.js";
 import { keyOf } from "./ring-figure.js";
 
 async function unpin(view, ring, pin) {
     const told = [h("p", null, `It keeps the weight ${pin.weight} until it is bound again. That bind then sets the weight, which may move keys.`)];
     if (await confirm({ title: `Unpin “${pin.destination}”?`, told, button: "Unpin" })) {
-        await view.send("DELETE", ["rings", ring.vhost, ring.exchange, "pins", pin.destination_type === "queue" ? "q" : "e", pin.destination], {});
-        notice("The weight is unpinned.");
-        await view.refresh();
+        await view.change("DELETE", ["rings", ring.vhost, ring.exchange, "pins", pin.destination_type === "queue" ? "q" : "e", pin.destination], "The weight is unpinned.");
     }
 }
 

@@ -5,7 +5,6 @@ import { actionButton, confirm, confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, counted } from "./format.js";
 import { help } from "./help.js";
-import { notice } from "./notices.js";
 import { badge, card, shortTable } from "./parts.js";
 import { confirmRingChange, consentOf, previewWeights } from "./ring-forecast.js";
 import { troubleOf } from "./ring-problems.js";
@@ -30,9 +29,7 @@ export async function retire(view, ring, queue, isBound) {
         : confirm({ ...question, told: introduction }));
     if (preview) {
         const request = isBound ? { body: { queues: [queue], if_epoch: preview.before.epoch }, query: consentOf(preview) } : { body: { queues: [queue] } };
-        await view.send("POST", pathOf(ring), request);
-        notice(`${queue} is retiring.`);
-        await view.refresh();
+        await view.change("POST", pathOf(ring), `${queue} is retiring.`, request);
     }
 }
 
@@ -45,9 +42,7 @@ async function cancel(view, ring, queue) {
         harm: left => left,
     };
     if ((await confirmHarm(question)) !== null) {
-        await view.send("DELETE", [...pathOf(ring), queue]);
-        notice(`${queue} is no longer retiring.`);
-        await view.refresh();
+        await view.change("DELETE", [...pathOf(ring), queue], `${queue} is no longer retiring.`);
     }
 }
 

@@ -4,7 +4,7 @@ import { mayWeigh } from "./access.js";
 import { h, newId, patch } from "./dom.js";
 import { comparison, swatch } from "./charts.js";
 import { count, counted, percent } from "./format.js";
-import { choice, field, form, textInput } from "./forms.js";
+import { choice, destinationInput, field, form, textInput } from "./forms.js";
 import { isDown, stateBadge } from "./outage.js";
 import { badge } from "./parts.js";
 import { troubleBadge } from "./ring-problems.js";
@@ -117,17 +117,8 @@ export class WeightEditor {
 
     /** A new queue is dragged onto the ring by its name. */
     #additionForm() {
-        const known = h("datalist", { id: newId("queues") });
-        const type = choice([["queue", "queue"], ["exchange", "exchange"]]);
-        const name = textInput({
-            list: known.id,
-            required: true,
-            onfocus: async () => {
-                const [vhost] = this.#path.slice(1);
-                const { items } = await this.#view.get(["queues", vhost], { page: 1, page_size: 500, columns: "name" });
-                patch(known, items.map(queue => h("option", { value: queue.name })));
-            },
-        });
+        const type = choice(["queue", "exchange"]);
+        const [name, known] = destinationInput(this.#view, this.#path[1], type);
         const submit = () => {
             const destination = { destination: name.value, destination_type: type.value };
             if (this.#ring.destinations.some(d => keyOf(d) === keyOf(destination))) {
@@ -136,7 +127,7 @@ export class WeightEditor {
             this.#set(destination, 1);
             name.value = "";
         };
-        return Object.assign(form({ button: "Add", kind: null, fields: [known, field("New destination", name), field("Type", type)], submit }), { className: "inline" });
+        return form({ button: "Add", kind: null, fields: [known, field("New destination", name), field("Type", type)], submit, isInline: true });
     }
 
     /** A weight was typed or dragged; null: what was typed is none. */

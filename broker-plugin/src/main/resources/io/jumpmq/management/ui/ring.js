@@ -6,7 +6,6 @@ import { h, patch } from "./dom.js";
 import { count, counted, dateTime, decimal, percent, probability, sentence, someOf } from "./format.js";
 import { help } from "./help.js";
 import { ignoredNotes } from "./ignored.js";
-import { notice } from "./notices.js";
 import { incomplete, ringsBanner } from "./outage.js";
 import { badge, card, facts, shortTable, table, unbroken, warning } from "./parts.js";
 import { problemBanner } from "./remedies.js";
@@ -89,8 +88,7 @@ async function revert(view, path, change) {
     const question = { title: `Revert to before epoch ${change.epoch}?`, introduction: "This change and all later ones are undone.", button: "Revert" };
     const preview = await confirmRingChange(question, () => view.get(way));
     if (preview) {
-        notice(`Reverted: ${outcomeOf(await view.send("POST", way, { query: { if_epoch: preview.before.epoch, ...consentOf(preview) } }))}`);
-        await view.refresh();
+        await view.finish(`Reverted: ${outcomeOf(await view.send("POST", way, { query: { if_epoch: preview.before.epoch, ...consentOf(preview) } }))}`);
     }
 }
 
@@ -279,7 +277,7 @@ export function ringPage(view) {
             patch(history, shortTable({ caption: "Change history", columns: historyColumns, rows: changes, key: c => c.epoch }));
         }
         if (another || outageChanged) {
-            await tester.ringChanged();
+            await tester.refresh();
         }
     });
 }

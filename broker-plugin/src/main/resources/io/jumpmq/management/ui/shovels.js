@@ -8,7 +8,6 @@ import { listEditor } from "./editor.js";
 import { count } from "./format.js";
 import { acceptsShovelDeletion } from "./harm.js";
 import { listing } from "./listing.js";
-import { notice } from "./notices.js";
 import { badge } from "./parts.js";
 import { shovelKind } from "./shovel-form.js";
 import { problemBadge } from "./states.js";
@@ -46,29 +45,22 @@ const STATUS_COLUMNS = [
     { title: "In this state since", sort: "timestamp", extra: true, cell: status => `${status.timestamp} UTC` },
 ];
 
+const path = ({ vhost, name }) => ["shovels", "vhost", vhost, name];
+
+export const restartShovel = (view, shovel) => view.change("DELETE", [...path(shovel), "restart"], `Shovel ${shovel.name} is restarting.`);
+
 export function shovelsPage(view) {
     // A policymaker may declare, restart and delete shovels, but only a monitoring user sees their status.
     const seesStatus = view.has("administrator", "monitoring");
     const isPolicymaker = mayManage(view.vhost);
     const editor = listEditor(view, shovelKind(view));
-    const path = ({ vhost, name }) => ["shovels", "vhost", vhost, name];
-    const send = async (target, message) => {
-        await view.send("DELETE", target);
-        notice(message);
-        await view.refresh();
-    };
-    const restart = shovel => send([...path(shovel), "restart"], `Shovel ${shovel.name} is restarting.`);
-    const remove = async shovel => {
-        if (await acceptsShovelDeletion(view, shovel)) {
-            await send(path(shovel), `Shovel ${shovel.name} deleted.`);
-        }
-    };
+    const remove = async shovel => (await acceptsShovelDeletion(view, shovel)) && view.change("DELETE", path(shovel), `Shovel ${shovel.name} deleted.`);
     const actions = shovel =>
         h(
             "div",
             { class: "actions" },
             editor.editButton(shovel),
-            actionButton("Restart", () => restart(shovel), { label: `Restart ${shovel.name}` }),
+            actionButton("Restart", () => restartShovel(view, shovel), { label: `Restart ${shovel.name}` }),
             dangerButton("Delete…", () => remove(shovel), { label: `Delete ${shovel.name}…` }),
         );
     view.title("Shovels", !seesStatus && h("span", { class: "muted" }, "To see their status, you need the monitoring tag."));
@@ -84,7 +76,5 @@ export function shovelsPage(view) {
         key: shovel => JSON.stringify([shovel.vhost, shovel.name]),
         empty: "No shovels.",
     });
-    if (isPolicymaker) {
-        view.add(editor.element);
-    }
+    view.add(isPolicymaker && editor.element);
 }

@@ -40,7 +40,5 @@ export function queueProblem(queue) {
     } else if (queue.stuck_keys > 0) {
         return derived("stuck_keys");
     }
-    return lacksConsumers(queue) ? derived("no_consumers", "warning") : null;
+    return queue.consumers === 0 && queue.messages_ready > 0 ? derived("no_consumers", "warning") : null;
 }
-
-export const lacksConsumers = queue => queue.consumers === 0 && queue.messages_ready > 0;

@@ -180,8 +180,7 @@ export class KeyActions {
     }
 
     async #finish(text, kind) {
-        notice(text, kind);
         this.#finished();
-        await this.#view.refresh();
+        await this.#view.finish(text, kind);
     }
 }

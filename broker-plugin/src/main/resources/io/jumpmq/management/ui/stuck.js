@@ -1,18 +1,15 @@
 // The list of a queue's keys that make no progress, with its search, pages and selection.
 
-import { ApiError } from "./api.js";
 import { actionButton as button, dangerButton } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { count, counted, duration } from "./format.js";
-import { field, form, textInput } from "./forms.js";
+import { field, form } from "./forms.js";
 import { help, helpFor } from "./help.js";
 import { keyFields, shownKey, shownMessage } from "./messages.js";
-import { attempt } from "./notices.js";
-import { badge, card, pager, table, unbroken } from "./parts.js";
+import { pagedSearch } from "./paged-search.js";
+import { badge, card, table, unbroken } from "./parts.js";
 import { durationField } from "./pause.js";
 import { KeyActions, lastOutcome } from "./stuck-actions.js";
-
-const PAGE_SIZE = 10;
 
 const idOf = row => `${row.hex} ${row.sequence}`;
 const detail = text => text && h("div", null, h("small", null, text));
@@ -22,12 +19,11 @@ export class StuckKeys {
     #view;
     #mayAct;
     #queue = {};
-    #page = 1;
-    #loads = 0;
     #shown = { total: 0, keys: [] };
     // Only rows of the page that is shown, so that no action takes a key that the operator cannot see.
     #selected = new Set();
-    #search = textInput({ type: "search", maxlength: 2048, oninput: () => this.#turnTo(1) });
+    #pages = pagedSearch(query => this.#fetch(query), (...page) => this.#show(...page));
+    #search = this.#pages.input;
     #bulk = h("div", { class: "actions" });
     #list = h("div", { class: "stuck" });
     #peeked = h("div", { "aria-live": "polite" });
@@ -57,8 +53,7 @@ export class StuckKeys {
      */
     async update(queue) {
         this.#queue = queue;
-        const isNarrowed = this.#search.value !== "" || this.#page > 1;
-        const [page, first] = await Promise.all([this.#load(), isNarrowed && this.#fetch({ count: 1 })]);
+        const [page, first] = await Promise.all([this.#pages.load(), this.#pages.isNarrowed() && this.#fetch({ count: 1 })]);
         const { total, keys } = first || page;
         if (total === 0) {
             this.#search.value = "";
@@ -74,42 +69,20 @@ export class StuckKeys {
         this.#search.focus({ preventScroll: true });
     }
 
-    #turnTo(page) {
-        this.#page = page;
-        return attempt(() => this.#load());
-    }
-
-    async #load() {
-        const load = ++this.#loads;
-        const answer = await this.#fetch({ search: this.#search.value, offset: (this.#page - 1) * PAGE_SIZE || null, count: PAGE_SIZE });
-        const pages = Math.max(1, Math.ceil(answer.total / PAGE_SIZE));
-        if (load !== this.#loads) {
-            return answer;
-        } else if (this.#page > pages) {
-            this.#page = pages;
-            return this.#load();
-        }
-        this.#shown = { ...answer, pages };
-        this.#selected = new Set(this.#shown.keys.map(idOf).filter(id => this.#selected.has(id)));
+    #show(answer, pager) {
+        this.#shown = { ...answer, pager };
+        this.#selected = new Set(answer.keys.map(idOf).filter(id => this.#selected.has(id)));
         this.#draw();
-        return answer;
     }
 
     /** Only this list has an elastic queue's unacknowledged keys at once. It needs read permission and a leader. */
     async #fetch(query) {
         const known = { total: this.#queue.stuck_keys ?? 0, keys: [] };
-        try {
-            return known.total > 0 || this.#queue.elastic ? await this.#view.get(this.actions.path("stuck"), query) : known;
-        } catch (error) {
-            if (error instanceof ApiError) {
-                return { ...known, problem: error.message };
-            }
-            throw error;
-        }
+        return known.total > 0 || this.#queue.elastic ? this.#view.getOr(this.actions.path("stuck"), query, error => ({ ...known, problem: error.message })) : known;
     }
 
     #draw() {
-        const { total, keys, pages, problem } = this.#shown;
+        const { total, keys, pager, problem } = this.#shown;
         const notes = [...new Set(keys.map(row => row.note).filter(Boolean))];
         const isCommon = keys.length > 1 && keys.every(row => row.note === notes[0]);
         const label = note => (isCommon ? "Each key on this page" : `Note ${notes.indexOf(note) + 1}`);
@@ -118,7 +91,7 @@ export class StuckKeys {
         patch(
             this.#list,
             table({ caption: "Stuck keys", columns: this.#columns(row => !isCommon && row.note && label(row.note)), rows: keys, key: idOf, empty: problem ?? "No stuck key matches." }),
-            keys.length > 0 && pager(this.#page, pages, page => this.#turnTo(page), summary),
+            keys.length > 0 && pager(summary),
         );
         for (const box of this.#list.querySelectorAll("input")) {
             box.checked = this.#selected.has(box.closest("tr").dataset.key);

@@ -1,6 +1,5 @@
 // The tenants of an elastic queue: their backlogs and overrides, and the actions on one of them.
 
-import { ApiError } from "./api.js";
 import { actionButton as button, dangerButton } from "./dialogs.js";
 import { escaped, h, patch } from "./dom.js";
 import { editForm } from "./editor.js";
@@ -8,7 +7,6 @@ import { count, counted, duration, rate } from "./format.js";
 import { field, folded, form, textInput } from "./forms.js";
 import { help } from "./help.js";
 import { purgeAfterPreview } from "./key-backlog.js";
-import { notice } from "./notices.js";
 import { badge, card, shortTable, unbroken } from "./parts.js";
 import { durationField } from "./pause.js";
 import { problemBadge } from "./states.js";
@@ -52,8 +50,7 @@ const rowOf = async (view, path, tenant) => (await view.get(path, new URLSearchP
 export async function resumeTenant(view, path, tenant) {
     const before = await rowOf(view, path, tenant).catch(() => null);
     const { was_paused } = await view.send("POST", [...path, "resume"], { body: { tenant } });
-    notice(was_paused || before?.held_by === "back_off" ? "Tenant resumed." : "The tenant was not paused.");
-    await view.refresh();
+    await view.finish(was_paused || before?.held_by === "back_off" ? "Tenant resumed." : "The tenant was not paused.");
 }
 
 const valuesOf = ({ tenant, overrides }) => ({ ...overrides, tenant });
@@ -93,17 +90,9 @@ export class Tenants {
     /** Shows the tenants as they are now, and returns those that are listed. That needs read permission and a leader. */
     async update(queue) {
         this.element.hidden = !queue.has_tenants;
-        try {
-            const listing = queue.has_tenants ? await this.#view.get(this.#path) : null;
-            patch(this.#list, listing && this.#table(listing));
-            return listing?.tenants ?? [];
-        } catch (error) {
-            if (!(error instanceof ApiError)) {
-                throw error;
-            }
-            patch(this.#list, h("p", { class: "empty" }, error.message));
-            return [];
-        }
+        const listing = queue.has_tenants && (await this.#view.getOr(this.#path, {}, error => ({ error })));
+        patch(this.#list, listing && (listing.error ? h("p", { class: "empty" }, listing.error.message) : this.#table(listing)));
+        return listing?.tenants ?? [];
     }
 
     #table({ total, held_back, defaults, tenants }) {
@@ -154,8 +143,7 @@ export class Tenants {
         await this.#view.send("POST", [...this.#path, "pause"], { body: { tenant, ...time } });
         const row = await rowOf(this.#view, this.#path, tenant).catch(() => null);
         const isIdle = row?.messages_ready + row?.messages_unacknowledged === 0;
-        notice(`Tenant paused.${isIdle ? " No message has this tenant now: check its spelling." : ""}`, isIdle ? "problem" : "done");
-        await this.#view.refresh();
+        await this.#view.finish(`Tenant paused.${isIdle ? " No message has this tenant now: check its spelling." : ""}`, isIdle ? "problem" : "done");
     }
 
     resume(tenant) {

@@ -3,9 +3,8 @@
 import { remember } from "./api.js";
 import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
-import { addForm, editForm } from "./editor.js";
-import { checkbox, field, folded, form, group, textInput } from "./forms.js";
-import { notice } from "./notices.js";
+import { addForm, deleteForm, editForm } from "./editor.js";
+import { checkbox, field, folded, group, textInput } from "./forms.js";
 import { badge, card, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
@@ -69,20 +68,13 @@ export function userPage(view) {
     const what = h("div");
     const permissions = permissionCards(view, "user", name);
     const change = editForm(view, userKind(view));
+    const accepts = () => confirm({ title: "Delete this user?", told: "This user will no longer be able to log in.", name, button: "Delete the user" });
     view.title(name);
     view.add(
         card("User", what),
         ...permissions.elements,
         folded("Change tags and password", change.element),
-        folded(
-            "Delete this user",
-            form({
-                button: "Delete…",
-                kind: "danger",
-                fields: [h("p", null, "Its permissions will be deleted too.")],
-                submit: () => remove(view, name),
-            }),
-        ),
+        folded("Delete this user", deleteForm(view, "users", "User", accepts, { note: "Its permissions will be deleted too." })),
     );
     view.live(async () => {
         const user = await view.get(["users", name]);
@@ -94,18 +86,4 @@ export function userPage(view) {
         change.show(valuesOf(user));
         await permissions.update();
     });
-}
-
-async function remove(view, name) {
-    const sure = await confirm({
-        title: "Delete this user?",
-        told: "This user will no longer be able to log in.",
-        name,
-        button: "Delete the user",
-    });
-    if (sure) {
-        await view.deleteShown(["users", name]);
-        notice(`User ${name} deleted.`);
-        location.hash = href("users");
-    }
 }

@@ -2,11 +2,10 @@
 
 import { figures } from "./columns.js";
 import { h, patch } from "./dom.js";
-import { addForm, editForm } from "./editor.js";
+import { addForm, deleteForm, editForm } from "./editor.js";
 import { count, rate, someOf } from "./format.js";
-import { checkbox, choice, field, folded, form, textInput } from "./forms.js";
+import { checkbox, choice, field, folded, textInput } from "./forms.js";
 import { acceptsVhostDeletion } from "./harm.js";
-import { notice } from "./notices.js";
 import { badge, badges, card, facts, pairs, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
@@ -38,10 +37,7 @@ export function vhostsPage(view) {
     const list = h("div");
     const mayChange = view.has("administrator");
     view.title("Virtual hosts");
-    view.add(card("All virtual hosts", list));
-    if (mayChange) {
-        view.add(addForm(view, vhostKind(view)));
-    }
+    view.add(card("All virtual hosts", list), mayChange && addForm(view, vhostKind(view)));
     view.live(async () => {
         const [vhosts, permissions] = await Promise.all([view.get(["vhosts"]), mayChange ? view.get(["permissions"]) : []]);
         const users = vhost => permissions.filter(permission => permission.vhost === vhost.name).map(permission => permission.user);
@@ -68,7 +64,8 @@ export function vhostPage(view) {
     view.title(name);
     view.add(card("Virtual host", what), charts.element);
     if (permissions) {
-        view.add(...permissions.elements, folded("Change this virtual host", change.element), folded("Delete this virtual host", deleteForm(view, name)));
+        const deletion = deleteForm(view, "vhosts", "Virtual host", acceptsVhostDeletion, { note: "Everything in it will be deleted." });
+        view.add(...permissions.elements, folded("Change this virtual host", change.element), folded("Delete this virtual host", deletion));
     }
     view.live(async () => {
         const [vhost, [limits]] = await Promise.all([view.get(["vhosts", name], charts.query()), view.get(["vhost-limits", name])]);
@@ -86,20 +83,5 @@ export function vhostPage(view) {
         charts.draw(vhost);
         change.show(valuesOf(vhost));
         await permissions?.update();
-    });
-}
-
-function deleteForm(view, name) {
-    return form({
-        button: "Delete…",
-        kind: "danger",
-        fields: [h("p", null, "Everything in it will be deleted.")],
-        submit: async () => {
-            if (await acceptsVhostDeletion(view, name)) {
-                await view.deleteShown(["vhosts", name]);
-                notice(`Virtual host ${name} deleted.`);
-                location.hash = href("vhosts");
-            }
-        },
     });
 }
