@@ -10,13 +10,18 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import java.util.List;
 
 /** The commands that destroy messages as a side effect say how many, and ask if there is a terminal. */
 @Tag("slow")
 class HarmfulCommandsTest {
     private static final String SHOVEL = "shovels/vhost/%2F/s";
 
-    private final JumpMq broker = JumpMq.builder().port(-1).management(0).start();
+    private final JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).port(-1).management(0).start();
     private final Api api = Api.of(broker);
 
     @AfterEach
@@ -73,6 +78,47 @@ class HarmfulCommandsTest {
         assertThat(script.code()).isZero();
         assertThat(script.err()).contains("This deletes 12 messages");
         api.get(SHOVEL).expect(404);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"purge_queue q, 3", "delete_queue q, 3", "delete_vhost /, 5"})
+    void aVerbThatDeletesMessagesCountsThemAndAsksAtATerminal(String command, int lost) {
+        declare("q", 3);
+        declare("other", 2);
+
+        CommandLineRun refused = CommandLineRun.answering("n", ctl(command.split(" ")));
+
+        assertThat(refused.err()).contains("This deletes " + lost + " messages.", "[y/N]");
+        assertThat(refused.code()).isOne();
+        assertThat(messages("q")).isEqualTo(3);
+        assertThat(CommandLineRun.answering("y", ctl(command.split(" "))).code()).isZero();
+    }
+
+    @Test
+    void aPurgeDoesNotAskInAScriptOrWithYesOrIfNothingIsLost() {
+        declare("q", 3);
+        assertThat(CommandLineRun.of(ctl("purge_queue", "q")).err()).isEmpty();
+        assertThat(CommandLineRun.answering("n", ctl("purge_queue", "q")).err()).isEmpty();
+        publish(3, "amq.default", "q");
+        assertThat(CommandLineRun.answering("n", ctl("purge_queue", "--yes", "q")).err()).isEmpty();
+        assertThat(messages("q")).isZero();
+    }
+
+    @Test
+    void closingAConnectionCountsTheMessagesOfItsExclusiveQueues() throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setUri(broker.uri());
+        try (Connection connection = factory.newConnection()) {
+            connection.createChannel().queueDeclare("private", false, true, false, null);
+            publish(2, "amq.default", "private");
+            declare("shared", 3);
+            String name = api.get("connections").json().path(0).path("name").asText();
+
+            for (String[] command : List.of(ctl("close_connection", name, "why"), ctl("close_all_connections", "why"))) {
+                assertThat(CommandLineRun.answering("n", command).err()).contains("This deletes 2 messages.");
+            }
+            assertThat(messages("private")).isEqualTo(2);
+        }
     }
 
     @Test

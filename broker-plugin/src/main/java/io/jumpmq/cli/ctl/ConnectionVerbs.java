@@ -26,6 +26,7 @@ final class ConnectionVerbs {
     private static void close(CtlCommand ctl, List<String> arguments) {
         String reason = arguments.get(1);
         ctl.banner("Closing connection " + arguments.get(0) + ", reason: " + reason + "...");
+        Previews.confirmClose(ctl, List.of(arguments.get(0)));
         ctl.client().close(ManagementClient.path("connections", arguments.get(0)), reason);
     }
 
@@ -38,18 +39,15 @@ final class ConnectionVerbs {
                         ctl.global
                                 ? ManagementClient.path("connections")
                                 : ManagementClient.path("vhosts", ctl.vhost, "connections"));
-        int closed = 0;
-        for (JsonNode connection : connections) {
-            if (ctl.limit > 0 && closed == ctl.limit) {
-                break;
-            }
-            closed++;
-            ctl.ifThere(() -> ctl.client()
-                    .close(
-                            ManagementClient.path(
-                                    "connections", connection.path("name").asText()),
-                            reason));
+        List<String> names = connections
+                .valueStream()
+                .limit(ctl.limit > 0 ? ctl.limit : Long.MAX_VALUE)
+                .map(connection -> connection.path("name").asText())
+                .toList();
+        Previews.confirmClose(ctl, names);
+        for (String name : names) {
+            ctl.ifThere(() -> ctl.client().close(ManagementClient.path("connections", name), reason));
         }
-        ctl.say("Closed " + closed + " connections");
+        ctl.say("Closed " + names.size() + " connections");
     }
 }

@@ -98,8 +98,15 @@ public final class CtlCommand extends VerbCommand {
                     "For import_definitions: import nothing if the last import with this option had the same file.")
     boolean skipIfUnchanged;
 
+    @Option(names = "--yes", description = "Do not ask at a terminal before a verb deletes messages.")
+    private boolean yes;
+
     public CtlCommand(Console console) {
         super(console, "ctl", Verbs.ALL.keySet());
+    }
+
+    boolean mayAsk() {
+        return !yes && console().interactive();
     }
 
     @Override

@@ -6,12 +6,19 @@ import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.HarmQuestion;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
+import io.jumpmq.text.Amounts;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Says how many messages a verb would destroy as a side effect, and asks if there is a terminal. Without one the verb goes on, so
- * that a script's result does not depend on the current traffic.
+ * Says how many messages a verb would destroy, and asks if there is a terminal. Without one the verb goes on, so that a script's
+ * result does not depend on the current traffic. A script is warned only if a shovel or a policy destroys messages, and otherwise
+ * gets the output of rabbitmqctl.
  */
 final class Previews {
     /** The answers of a broker that has no preview, such as RabbitMQ, and those to a request that the verb's own will repeat. */
@@ -25,7 +32,7 @@ final class Previews {
                 ctl,
                 new HarmQuestion<>(
                         "Delete the shovel?",
-                        () -> ifAvailable(() -> ctl.client().get(path)),
+                        () -> read(ctl, path),
                         // An unknown backlog needs a confirmation too.
                         preview -> preview.path("backlog").isNull()
                                 ? 1
@@ -37,14 +44,95 @@ final class Previews {
         confirm(ctl, HarmQuestion.aboutLosses("Change the policies anyway?", () -> ifAvailable(preview)));
     }
 
-    private static void confirm(CtlCommand ctl, HarmQuestion<JsonNode> question) {
-        JsonNode preview = question.preview().get();
+    static void confirmPurge(CtlCommand ctl, String queue) {
+        String path = ManagementClient.path("queues", ctl.vhost, queue);
+        confirmLoss(ctl, "Purge the queue?", () -> Stream.of(read(ctl, path)), "messages_ready");
+    }
+
+    static void confirmQueueDeletion(CtlCommand ctl, String queue) {
+        String path = ManagementClient.path("queues", ctl.vhost, queue);
+        confirmLoss(ctl, "Delete the queue?", () -> Stream.of(read(ctl, path)), "messages");
+    }
+
+    static void confirmVhostDeletion(CtlCommand ctl, String vhost) {
+        String exchanges = ManagementClient.path("exchanges", vhost) + "?columns=messages_delayed";
+        confirmLoss(
+                ctl,
+                "Delete the virtual host?",
+                () -> Stream.concat(queuesOf(ctl, vhost), read(ctl, exchanges).valueStream()),
+                "messages",
+                "messages_delayed");
+    }
+
+    static void confirmClose(CtlCommand ctl, List<String> connections) {
+        confirmLoss(
+                ctl,
+                "The broker deletes a closed connection's exclusive queues. Close anyway?",
+                () -> exclusiveQueues(ctl, connections),
+                "messages");
+    }
+
+    private static Stream<JsonNode> exclusiveQueues(CtlCommand ctl, List<String> connections) {
+        Map<String, Set<String>> byVhost = new HashMap<>();
+        for (String name : connections) {
+            JsonNode connection = read(ctl, ManagementClient.path("connections", name));
+            for (JsonNode queue : connection.path("exclusive_queues")) {
+                byVhost.computeIfAbsent(connection.path("vhost").asText(), vhost -> new HashSet<>())
+                        .add(queue.asText());
+            }
+        }
+        return byVhost.entrySet().stream()
+                .flatMap(owned -> queuesOf(ctl, owned.getKey())
+                        .filter(queue -> owned.getValue().contains(queue.path("name").asText())));
+    }
+
+    private static Stream<JsonNode> queuesOf(CtlCommand ctl, String vhost) {
+        return read(ctl, ManagementClient.path("queues", vhost) + "?columns=name,state,messages")
+                .valueStream();
+    }
+
+    /** @param isUnknown whether a queue is down, so that it may have more messages than it has last reported */
+    private record Loss(long messages, boolean isUnknown) {
+        static Loss of(List<JsonNode> objects, String... counts) {
+            return new Loss(
+                    objects.stream()
+                            .flatMap(object -> Stream.of(counts).map(object::path))
+                            .mapToLong(JsonNode::asLong)
+                            .sum(),
+                    objects.stream().anyMatch(object -> object.path("state").asText().equals("down")));
+        }
+
+        long harm() {
+            return messages + (isUnknown ? 1 : 0);
+        }
+
+        String description() {
+            return "This deletes " + Amounts.counted(messages, "message") + "."
+                    + (isUnknown ? " A queue is down, so there may be more." : "");
+        }
+    }
+
+    /** @param counts the fields that count the messages which these objects lose */
+    private static void confirmLoss(
+            CtlCommand ctl, String question, Supplier<Stream<JsonNode>> objects, String... counts) {
+        if (ctl.mayAsk()) {
+            Supplier<Loss> preview = () -> Loss.of(objects.get().toList(), counts);
+            confirm(ctl, new HarmQuestion<>(question, preview, Loss::harm, Loss::description));
+        }
+    }
+
+    private static <P> void confirm(CtlCommand ctl, HarmQuestion<P> question) {
+        P preview = question.preview().get();
         if (question.harm().applyAsLong(preview) > 0) {
             ctl.console().printError("Warning: " + question.description().apply(preview));
-            if (ctl.console().interactive() && !question.isConfirmed(ctl.console(), preview)) {
+            if (ctl.mayAsk() && !question.isConfirmed(ctl.console(), preview)) {
                 throw new CtlException(ExitCodes.NO, "Nothing was changed.");
             }
         }
+    }
+
+    private static JsonNode read(CtlCommand ctl, String path) {
+        return ifAvailable(() -> ctl.client().get(path));
     }
 
     private static JsonNode ifAvailable(Supplier<JsonNode> preview) {

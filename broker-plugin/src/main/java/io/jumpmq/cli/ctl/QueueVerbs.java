@@ -20,6 +20,7 @@ final class QueueVerbs {
 
     private static void purgeQueue(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Purging queue '" + arguments.get(0) + "' in vhost '" + ctl.vhost + "' ...");
+        Previews.confirmPurge(ctl, arguments.get(0));
         try {
             ctl.client().delete(ManagementClient.path("queues", ctl.vhost, arguments.get(0), "contents"));
         } catch (ManagementException e) {
@@ -31,6 +32,9 @@ final class QueueVerbs {
         String name = arguments.get(0);
         ctl.banner("Deleting queue '" + name + "' on vhost '" + ctl.vhost + "' "
                 + (ctl.ifEmpty ? "if queue is empty " : "") + (ctl.ifUnused ? "if queue is unused " : "") + "...");
+        if (!ctl.ifEmpty) {
+            Previews.confirmQueueDeletion(ctl, name);
+        }
         try {
             JsonNode queue = ctl.client().get(ManagementClient.path("queues", ctl.vhost, name));
             ctl.client()

@@ -73,6 +73,7 @@ final class VhostVerbs {
 
     private static void deleteVhost(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Deleting vhost \"" + arguments.get(0) + "\" ...");
+        Previews.confirmVhostDeletion(ctl, arguments.get(0));
         onExisting(arguments.get(0), ctl.client()::delete);
     }
 
