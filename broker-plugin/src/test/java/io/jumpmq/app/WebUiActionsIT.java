@@ -1,10 +1,10 @@
 package io.jumpmq.app;
 
-import io.jumpmq.testing.Timeouts;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultConsumer;
+import io.jumpmq.testing.Timeouts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -46,12 +46,18 @@ class WebUiActionsIT {
 
     private void declareStuckKeys() throws Exception {
         Map<String, Object> arguments = Map.of(
-                "x-queue-type", "elastic",
-                "x-tenant-word", 1,
-                "x-dead-letter-exchange", "missing",
-                "x-outage-detection", false,
-                "x-delayed-retry-min", 3_600_000,
-                "x-delayed-retry-max", 3_600_000);
+                "x-queue-type",
+                "elastic",
+                "x-tenant-word",
+                1,
+                "x-dead-letter-exchange",
+                "missing",
+                "x-outage-detection",
+                false,
+                "x-delayed-retry-min",
+                3_600_000,
+                "x-delayed-retry-max",
+                3_600_000);
         channel.queueDeclare("jobs", true, false, false, arguments);
         channel.queueBind("jobs", "amq.topic", "#");
         channel.confirmSelect();

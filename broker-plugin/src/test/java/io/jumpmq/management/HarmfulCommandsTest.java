@@ -4,24 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
-import java.util.List;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands that destroy messages as a side effect say how many, and ask if there is a terminal. */
 @Tag("slow")
 class HarmfulCommandsTest {
     private static final String SHOVEL = "shovels/vhost/%2F/s";
 
-    private final JumpMq broker = JumpMq.builder().host("127.0.0.1").port(0).port(-1).management(0).start();
+    private final JumpMq broker =
+            JumpMq.builder().host("127.0.0.1").port(0).management(0).start();
     private final Api api = Api.of(broker);
 
     @AfterEach
@@ -91,7 +93,8 @@ class HarmfulCommandsTest {
         assertThat(refused.err()).contains("This deletes " + lost + " messages.", "[y/N]");
         assertThat(refused.code()).isOne();
         assertThat(messages("q")).isEqualTo(3);
-        assertThat(CommandLineRun.answering("y", ctl(command.split(" "))).code()).isZero();
+        assertThat(CommandLineRun.answering("y", ctl(command.split(" "))).code())
+                .isZero();
     }
 
     @Test
@@ -100,7 +103,9 @@ class HarmfulCommandsTest {
         assertThat(CommandLineRun.of(ctl("purge_queue", "q")).err()).isEmpty();
         assertThat(CommandLineRun.answering("n", ctl("purge_queue", "q")).err()).isEmpty();
         publish(3, "amq.default", "q");
-        assertThat(CommandLineRun.answering("n", ctl("purge_queue", "--yes", "q")).err()).isEmpty();
+        assertThat(CommandLineRun.answering("n", ctl("purge_queue", "--yes", "q"))
+                        .err())
+                .isEmpty();
         assertThat(messages("q")).isZero();
     }
 
@@ -114,11 +119,29 @@ class HarmfulCommandsTest {
             declare("shared", 3);
             String name = api.get("connections").json().path(0).path("name").asText();
 
-            for (String[] command : List.of(ctl("close_connection", name, "why"), ctl("close_all_connections", "why"))) {
+            for (String[] command :
+                    List.of(ctl("close_connection", name, "why"), ctl("close_all_connections", "why"))) {
                 assertThat(CommandLineRun.answering("n", command).err()).contains("This deletes 2 messages.");
             }
             assertThat(messages("private")).isEqualTo(2);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"set x goes=0", "drain x goes", "revert x"})
+    void aRingChangeAsksAgainIfItWouldStrandMoreMessages(String command) {
+        api.put("exchanges/%2F/x", "{\"type\": \"x-consistent-hash\"}");
+        declare("stays", 0);
+        declare("goes", 3);
+        for (String queue : List.of("stays", "goes")) {
+            api.post("bindings/%2F/e/x/q/" + queue, "{\"routing_key\": \"1\"}").expect(201);
+        }
+        String[] words = ("ring " + command + " --uri " + api.base()).split(" ");
+
+        CommandLineRun run = CommandLineRun.answeringAfter(() -> publish(4, "amq.default", "goes"), "y", words);
+
+        assertThat(run.err()).containsSubsequence("strand 3 messages?", "The harm has grown", "strand 7 messages?");
+        assertThat(api.get("rings/%2F/x").json().path("destinations")).hasSize(2);
     }
 
     @Test

@@ -15,7 +15,12 @@ import java.util.stream.Collectors;
  * @param description words the harm of a preview
  */
 public record HarmQuestion<P>(
-        String question, Supplier<P> preview, ToLongFunction<P> harm, Function<P, String> description) {
+        Function<P, String> question, Supplier<P> preview, ToLongFunction<P> harm, Function<P, String> description) {
+
+    /** The same for a question that does not depend on the preview. */
+    public HarmQuestion(String question, Supplier<P> preview, ToLongFunction<P> harm, Function<P, String> description) {
+        this(shown -> question, preview, harm, description);
+    }
 
     /** The question for a preview that has the broker's fields {@code messages_dropped} and {@code losses}. */
     public static HarmQuestion<JsonNode> aboutLosses(String question, Supplier<JsonNode> preview) {
@@ -31,7 +36,7 @@ public record HarmQuestion<P>(
     /** Asks on the terminal, after the command has printed the first preview. */
     public boolean isConfirmed(Console console, P first) {
         P shown = first;
-        for (int tolerated = 1; console.confirms(question); tolerated = 2) {
+        for (int tolerated = 1; console.confirms(question.apply(shown)); tolerated = 2) {
             P now = preview.get();
             if (harm.applyAsLong(now) <= tolerated * harm.applyAsLong(shown)) {
                 return true;

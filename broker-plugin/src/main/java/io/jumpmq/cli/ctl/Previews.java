@@ -83,7 +83,8 @@ final class Previews {
         }
         return byVhost.entrySet().stream()
                 .flatMap(owned -> queuesOf(ctl, owned.getKey())
-                        .filter(queue -> owned.getValue().contains(queue.path("name").asText())));
+                        .filter(queue ->
+                                owned.getValue().contains(queue.path("name").asText())));
     }
 
     private static Stream<JsonNode> queuesOf(CtlCommand ctl, String vhost) {
@@ -99,7 +100,8 @@ final class Previews {
                             .flatMap(object -> Stream.of(counts).map(object::path))
                             .mapToLong(JsonNode::asLong)
                             .sum(),
-                    objects.stream().anyMatch(object -> object.path("state").asText().equals("down")));
+                    objects.stream()
+                            .anyMatch(object -> object.path("state").asText().equals("down")));
         }
 
         long harm() {

@@ -290,7 +290,11 @@ public final class ElasticCommands {
             print(preview);
             if (dryRun) {
                 return ExitCodes.OK;
-            } else if (!consent.given(console, preview.path("moved").asDouble(), MovedTraffic.of(preview))) {
+            } else if (!consent.given(
+                    console,
+                    preview.path("moved").asDouble(),
+                    MovedTraffic.of(preview),
+                    () -> MovedTraffic.of(preview))) {
                 return ExitCodes.NO;
             }
             queue.set(weights);

@@ -1,8 +1,11 @@
 package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
+import io.jumpmq.cli.common.HarmQuestion;
 import io.jumpmq.cli.common.UsageException;
 import io.jumpmq.text.Amounts;
+import java.util.OptionalDouble;
+import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
 /** Asks the user to confirm a change that moves many keys. */
@@ -22,33 +25,43 @@ final class MoveConsent {
      * {@code --ask-above}, or strands messages. Without a terminal it throws instead of asking, and only the share of keys counts, so that a
      * script's result does not depend on the current traffic. Moving a key that an operator has paused
      * always needs confirmation. {@code --yes} confirms everything.
+     *
+     * @param again forecasts the change once more, after the user has answered
      */
-    boolean given(Console console, double keys, MovedTraffic traffic) {
-        double messages = traffic.share().orElse(0);
-        double share = console.interactive() ? Math.max(keys, messages) : keys;
+    boolean given(Console console, double keys, MovedTraffic traffic, Supplier<MovedTraffic> again) {
         if (yes) {
             return true;
-        } else if (traffic.movesPausedKeys() && !console.interactive()) {
+        } else if (console.interactive()) {
+            boolean isHarmless = !traffic.movesPausedKeys()
+                    && traffic.strandedMessages() == 0
+                    && Math.max(keys, traffic.share().orElse(0)) * 100 <= askAbove;
+            HarmQuestion<MovedTraffic> question = new HarmQuestion<>(
+                    now -> question(keys, now),
+                    again,
+                    MovedTraffic::strandedMessages,
+                    now -> now.warnings().strip());
+            return isHarmless || question.isConfirmed(console, traffic);
+        } else if (traffic.movesPausedKeys()) {
             throw new UsageException("this change may move paused keys, and there is no terminal to confirm that;"
                     + " resume or skip them first, or use --yes");
-        } else if (traffic.movesPausedKeys()) {
-            return console.confirms(
-                    "Move " + Amounts.spacedPercent(keys) + " of all keys, and leave these pauses behind?");
-        } else if (traffic.strandedMessages() > 0 && console.interactive()) {
-            return console.confirms("Move " + Amounts.spacedPercent(keys) + " of all keys, and strand "
-                    + Amounts.counted(traffic.strandedMessages(), "message") + "?");
-        } else if (share * 100 <= askAbove) {
-            return true;
-        }
-        String question = "Move " + Amounts.spacedPercent(keys) + " of all keys"
-                + (traffic.share().isEmpty()
-                        ? "?"
-                        : ", with about " + Amounts.spacedPercent(messages) + " of the messages?");
-        if (!console.interactive()) {
-            throw new UsageException(question + " That is more than " + askAbove
+        } else if (keys * 100 > askAbove) {
+            throw new UsageException(question(keys, traffic) + " That is more than " + askAbove
                     + " %, and there is no terminal to confirm it; use --yes or raise --ask-above");
         }
-        return console.confirms(question);
+        return true;
+    }
+
+    private static String question(double keys, MovedTraffic traffic) {
+        String move = "Move " + Amounts.spacedPercent(keys) + " of all keys";
+        if (traffic.movesPausedKeys()) {
+            return move + ", and leave these pauses behind?";
+        } else if (traffic.strandedMessages() > 0) {
+            return move + ", and strand " + Amounts.counted(traffic.strandedMessages(), "message") + "?";
+        }
+        OptionalDouble messages = traffic.share();
+        return messages.isEmpty()
+                ? move + "?"
+                : move + ", with about " + Amounts.spacedPercent(messages.getAsDouble()) + " of the messages?";
     }
 
     /**

@@ -30,7 +30,11 @@ final class RingReplacement {
         if (dryRun || (pins.isEmpty() && RingFile.digest(change.before()).equals(RingFile.digest(change.after())))) {
             return ExitCodes.OK;
         }
-        if (!consent.given(console, change.movement().total(), traffic)) {
+        if (!consent.given(
+                console,
+                change.movement().total(),
+                traffic,
+                () -> ring.health(change).forecast(change))) {
             return ExitCodes.NO;
         }
         ring.restore(
