@@ -281,8 +281,8 @@ public final class Broker {
         }
 
         @Override
-        public void queueLostKeys(QueueRecord queue) {
-            queues.lostKeys(queue);
+        public void queueEpochRaised(QueueRecord queue) {
+            queues.epochRaised(queue);
         }
 
         @Override

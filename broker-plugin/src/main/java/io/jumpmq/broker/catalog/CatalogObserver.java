@@ -20,18 +20,11 @@ public interface CatalogObserver {
     /** A queue's settings have changed. */
     void queueSettingsChanged(QueueRecord queue);
 
-    /**
-     * An ordered ring has moved keys to or from a queue, which raises its {@linkplain QueueRecord#epoch queue epoch}.
-     * It is also called when the queue's {@link Retirement} has changed, or a {@link RingWait} that held some of the
-     * queue's keys back has ended.
-     */
+    /** A {@link RingWait} that held some of a queue's keys back has ended, or the queue's {@link Retirement} has changed. */
     default void queueRingWaitsChanged(QueueRecord queue) {}
 
-    /**
-     * A queue has lost keys of an ordered ring without gaining any, and so has a new {@linkplain QueueRecord#epoch
-     * epoch}.
-     */
-    default void queueLostKeys(QueueRecord queue) {}
+    /** An ordered ring has moved keys to or from a queue, which raises its {@linkplain QueueRecord#epoch queue epoch}. */
+    default void queueEpochRaised(QueueRecord queue) {}
 
     /** Called before this exchange's ring changes. */
     default void ringChanging(VirtualHost vhost, ExchangeRecord ring) {}

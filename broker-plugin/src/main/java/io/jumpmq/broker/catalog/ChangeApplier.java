@@ -7,6 +7,7 @@ import io.jumpmq.broker.queue.settings.QueueSettings;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.value.FieldTable;
 import java.math.BigInteger;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,6 +20,9 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     private final CatalogObserver observer;
     private final FinalPlacements placements;
     private final Runnable progress;
+
+    /** The queues whose ring waits this batch has ended. Each is notified once. */
+    private final Set<QueueRecord> released = new HashSet<>();
 
     /** @param progress runs between the steps of a long change */
     ChangeApplier(
@@ -168,7 +172,7 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
                     .begin(new RingWait(
                             begun.exchange(), begun.ringEpoch(), begun.epoch(), queue.id(), name, begun.gaining()));
             vhost.ringWaits().raise(queue, begun.epoch());
-            observer.queueLostKeys(queue);
+            observer.queueEpochRaised(queue);
         }
         return true;
     }
@@ -182,8 +186,8 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
     private void end(RingWaits ringWaits, long queueId, long firstEpoch, long lastEpoch) {
         for (long id : ringWaits.end(queueId, firstEpoch, lastEpoch)) {
             QueueRecord gaining = ringWaits.queue(id);
-            if (gaining != null) {
-                observer.queueRingWaitsChanged(gaining);
+            if (gaining != null && released.add(gaining)) {
+                catalog.afterChanges(() -> observer.queueRingWaitsChanged(gaining));
             }
         }
     }
@@ -207,7 +211,11 @@ final class ChangeApplier implements Change.Visitor<Boolean> {
         VirtualHost vhost = vhost(raised.vhost(), raised);
         QueueRecord queue = vhost.requireQueue(raised.name());
         vhost.ringWaits().raise(queue, raised.epoch());
-        observer.queueRingWaitsChanged(queue);
+        if (vhost.retirements().of(queue) == null) {
+            observer.queueEpochRaised(queue);
+        } else {
+            observer.queueRingWaitsChanged(queue); // A new epoch moves the retirement to its next phase.
+        }
         return true;
     }
 

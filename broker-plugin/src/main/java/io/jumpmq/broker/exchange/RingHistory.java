@@ -19,6 +19,10 @@ public final class RingHistory {
 
     private final Deque<Kept> kept = new ArrayDeque<>();
 
+    // The last result of entries(), and the state that it leads to. Each queue of the ring reads it for each of its waits.
+    private List<Entry> entries = List.of();
+    private @Nullable RingState<RingMember> entriesLeadTo;
+
     /**
      * The record of a change, taken just before it was applied.
      *
@@ -80,6 +84,8 @@ public final class RingHistory {
             kept.removeLast();
         }
         kept.addFirst(new Kept(note));
+        entries = List.of();
+        entriesLeadTo = null;
     }
 
     /** The note of the last change; null if there is none. */
@@ -93,10 +99,15 @@ public final class RingHistory {
     }
 
     /** The recorded changes that led to this state, the newest first. */
-    List<Entry> entries(RingState<RingMember> now) {
-        return changes(now).entrySet().stream()
-                .map(one -> new Entry(one.getKey().note.atMillis, one.getKey().note.user, one.getValue()))
-                .toList();
+    @SuppressWarnings("ReferenceEquality") // Comparing two states would read all their buckets.
+    synchronized List<Entry> entries(RingState<RingMember> now) {
+        if (now != entriesLeadTo) {
+            entriesLeadTo = now;
+            entries = changes(now).entrySet().stream()
+                    .map(one -> new Entry(one.getKey().note.atMillis, one.getKey().note.user, one.getValue()))
+                    .toList();
+        }
+        return entries;
     }
 
     /** The departures in the {@link #entries}. It reads the buckets without the lock, which the catalog's loop needs. */

@@ -3,7 +3,6 @@ package io.jumpmq.broker.leader;
 import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
-import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.loop.Timer;
 import io.jumpmq.broker.queue.MessageQueue;
@@ -44,12 +43,6 @@ final class RingGate {
     /** Where the gate holds back all messages, because the catalog does not know their epoch. */
     private long unknownFrom = Backlog.NO_GATE;
 
-    /**
-     * Whether the queue's epoch gets its barrier only before the next message. A queue that loses no keys needs none
-     * until then, so the idle queues of a ring write nothing when another leaves.
-     */
-    private boolean isBarrierDue;
-
     private Timer timer = Timer.NONE;
 
     // Null until the queue has its first barrier.
@@ -79,12 +72,12 @@ final class RingGate {
             moveGate(vhost);
         }
         gate.restore(core.states().get(StateSlot.GATE), leader.loop().nowMillis());
-        leader.mailbox().run(this::follow);
+        leader.mailbox().run(this::followEpoch);
     }
 
     /** Call it before the queue gets a message that has no route. */
     void prepareForMessage() {
-        if (isBarrierDue) {
+        if (queue.epoch() > barriers.lastEpoch()) {
             addBarrier(queue.epoch());
             follow();
         }
@@ -103,20 +96,29 @@ final class RingGate {
         return route.epoch() < barriers.lastEpoch();
     }
 
-    /** Updates the barriers and the gate from the catalog. */
-    void follow() {
+    /**
+     * As {@link #follow}, but a queue that has lost keys first sets the barrier of its epoch. Any other needs none until its next
+     * message, so the idle queues of a ring write nothing when another leaves.
+     */
+    void followEpoch() {
         long known = queue.epoch();
+        VirtualHost vhost = vhost();
+        if (vhost != null && !queue.isDeleted() && vhost.ringWaits().firstOf(queue.id()) != null) {
+            addBarrier(known);
+        }
+        follow();
+    }
+
+    /** Updates the gate from the catalog. */
+    void follow() {
         VirtualHost vhost = vhost();
         if (vhost == null || queue.isDeleted()) {
             return;
         }
-        RingWaits ringWaits = vhost.ringWaits();
-        isBarrierDue = known > barriers.lastEpoch();
-        if (isBarrierDue
-                && (ringWaits.firstOf(queue.id()) != null || vhost.retirements().of(queue) != null)) {
-            addBarrier(known);
+        if (vhost.retirements().of(queue) != null) {
+            addBarrier(queue.epoch());
         }
-        if (!ringWaits.awaitedBy(queue.id()).isEmpty()) {
+        if (!vhost.ringWaits().awaitedBy(queue.id()).isEmpty()) {
             context.queues().probes().watch(leader.loop(), queue);
         }
         if (barriers.lastEpoch() == 0) {
@@ -137,7 +139,6 @@ final class RingGate {
     }
 
     private void addBarrier(long epoch) {
-        isBarrierDue = false;
         VirtualHost vhost = vhost();
         if (vhost == null || epoch <= barriers.lastEpoch()) {
             return;
@@ -192,7 +193,7 @@ final class RingGate {
         }
     }
 
-    /** A queue that only loses keys is told of a change with a delay, for which its other keys must not wait. */
+    /** A queue is told of a change with a delay, for which its keys must not wait. */
     private void poll(VirtualHost vhost) {
         if (followedEpoch != Math.min(queue.epoch(), barriers.lastEpoch())) {
             follow();
@@ -214,6 +215,12 @@ final class RingGate {
     /** The position at which an epoch begins; see {@link Barriers#positionOf}. */
     long barrierOf(long epoch) {
         return barriers.positionOf(epoch);
+    }
+
+    /** See {@link RingWaitWatch#safeEpoch()}. Any thread. */
+    long settledEpoch() {
+        RingWaitWatch started = watch;
+        return started == null ? 0 : started.safeEpoch();
     }
 
     /** See {@link RingWaitWatch#millisWithoutProgress}. */

@@ -72,7 +72,8 @@ final class RingWaitStall {
         UnfinishedMessages messages = core.unfinished();
         long now = loop.nowMillis();
         long ownMillis = clients.servedMillis(now);
-        long servedMillis = ownMillis > 0 ? ownMillis : service.servedMillis(vhost, first);
+        boolean hasTimeToCount = elapsedMillis > 0 || clients.stalledMillis(now) > 0;
+        long servedMillis = ownMillis == 0 && hasTimeToCount ? service.servedMillis(vhost, first) : ownMillis;
         boolean isWorking = isRequested && hasRunningJob(messages, barrier);
         long countedMillis = servedMillis > 0 && !isWorking ? elapsedMillis : 0;
 

@@ -61,7 +61,7 @@ final class RingWaitWatch {
     // drainedEpoch is the last epoch before whose barrier all messages are settled. safeEpoch is the last one for which
     // those settlements are also safe in the log, so it is never higher.
     private long drainedEpoch;
-    private long safeEpoch;
+    private volatile long safeEpoch;
 
     RingWaitWatch(LeaderContext leader, VirtualHost vhost, MessageQueue core, SafetyWaits safety, Barriers barriers) {
         this.context = leader.node();
@@ -83,6 +83,11 @@ final class RingWaitWatch {
      */
     Remainder remainder() {
         return remainder;
+    }
+
+    /** The last epoch before whose barrier all messages are safely settled. Any thread may call it. */
+    long safeEpoch() {
+        return safeEpoch;
     }
 
     /** For how long the oldest wait for this queue has made no progress; 0 if none can make any. */
@@ -110,8 +115,9 @@ final class RingWaitWatch {
         }
         isPolling = watchRingWaits(timeouts.clock() - before) || isAhead;
         if (isPolling) {
-            long delay =
-                    context.commands().isCutOff() ? MAX_POLL_MILLIS : Math.min(1 + sinceRestart / 8, MAX_POLL_MILLIS);
+            // A queue that has settled everything only waits for its log or the catalog, and needs to poll only in case they fail.
+            boolean isIdle = context.commands().isCutOff() || drainedEpoch >= barriers.lastEpoch();
+            long delay = isIdle ? MAX_POLL_MILLIS : Math.min(1 + sinceRestart / 8, MAX_POLL_MILLIS);
             timer = mailbox.schedule(this::poll, delay);
         }
     }
@@ -135,6 +141,9 @@ final class RingWaitWatch {
             awaitSafety(settled);
         }
         long awaited = vhost.ringWaits().firstAwaitedBy(queue.id());
+        if (first.epoch() <= safeEpoch && awaited < safeEpoch) {
+            awaited = firstUnsettledEpoch(awaited);
+        }
         if (awaited < first.epoch() && awaited <= settled) {
             startTimeout(Obstacle.NOT_STARTED);
             stall.reset();
@@ -154,6 +163,34 @@ final class RingWaitWatch {
             propose(new Command.EndWaits(queue.vhost(), queue.id(), Math.min(safeEpoch, awaited)));
         }
         return true;
+    }
+
+    /**
+     * The epoch up to which no chain holds this queue's waits. A wait for a queue that has settled its older messages need not have
+     * ended yet. Without that rule, each change in a series of joins and leaves would cost a command from each queue.
+     *
+     * @param awaited the epoch of the first wait that holds this queue back, which is the least result
+     */
+    private long firstUnsettledEpoch(long awaited) {
+        long first = Long.MAX_VALUE;
+        for (long id : vhost.ringWaits().losingQueues()) {
+            first = Math.min(first, firstUnsettledEpochOf(id));
+            if (first <= awaited) {
+                return awaited;
+            }
+        }
+        return first;
+    }
+
+    /** Nothing is known of a queue on another node, and a deleted one has no messages. */
+    private long firstUnsettledEpochOf(long queueId) {
+        RingWait first = vhost.ringWaits().firstOf(queueId);
+        QueueRecord losing = first == null ? null : vhost.queue(first.queue());
+        if (first == null || losing == null || losing.id() != queueId) {
+            return Long.MAX_VALUE;
+        }
+        long settled = context.queues().settledEpoch(losing);
+        return Math.max(first.epoch(), settled + 1);
     }
 
     /**

@@ -5,15 +5,16 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Timer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
- * Notifies this node's queues that an ordered ring has taken keys from them. Every bind takes keys from all queues of
- * its ring, so the notices are sent in batches, called <i>rounds</i> here, with pauses between them.
+ * Notifies this node's queues that an ordered ring has moved keys to or from them. Every bind and unbind concerns all
+ * queues of its ring, so the notices are sent in batches, called <i>rounds</i> here, with pauses between them.
  *
- * <p>A notified queue sets a <i>barrier</i>: it records the position at which its messages from before the change end.
- * It later reports to the catalog that it has settled those messages. In a burst of binds, a queue thus needs only one
+ * <p>A notified queue that has lost keys sets a <i>barrier</i>: it records the position at which its messages from before the change end.
+ * It later reports to the catalog that it has settled those messages. In a burst of changes, a queue thus needs only one
  * barrier and one report per round. Delaying a notice is safe: it only lengthens a ring wait, and a queue sets its
- * barrier without a notice when a message arrives that was routed by the newer ring. This class runs on the catalog's
+ * barrier without a notice when its next message arrives. This class runs on the catalog's
  * loop.
  */
 final class BarrierRounds {
@@ -33,6 +34,7 @@ final class BarrierRounds {
 
     private final QueueContext context;
     private final Loop loop;
+    private final Consumer<QueueRecord> notice;
 
     /** For each queue, the number of changes that it has not been told of. */
     private final Map<QueueRecord, Integer> pending = new LinkedHashMap<>();
@@ -42,7 +44,8 @@ final class BarrierRounds {
     private long lastChangeMillis;
     private long pauseMillis;
 
-    BarrierRounds(QueueContext context) {
+    BarrierRounds(QueueContext context, Consumer<QueueRecord> notice) {
+        this.notice = notice;
         this.context = context;
         this.loop = context.commands().loop();
     }
@@ -72,7 +75,7 @@ final class BarrierRounds {
             timer.cancel();
             lastRoundMillis = loop.nowMillis();
             pauseMillis = Math.min(pending.size() * MILLIS_PER_QUEUE, MAX_PAUSE_MILLIS);
-            pending.keySet().forEach(context.queues()::ringWaitsChanged);
+            pending.keySet().forEach(notice);
             pending.clear();
         }
     }

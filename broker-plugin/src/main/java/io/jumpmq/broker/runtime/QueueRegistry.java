@@ -29,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +102,7 @@ public final class QueueRegistry {
                 .toList();
         this.loopMemories = loops.stream().map(loop -> new LoopMemory(memory)).toList();
         this.context = new QueueContext(incarnation, loops, commands, store, memory, backpressure, counters, this);
-        this.rounds = new BarrierRounds(context);
+        this.rounds = new BarrierRounds(context, queue -> tell(queue, RunningQueue::epochRaised));
         // A stopped node keeps an empty broker for logins (Broker.dormant). It has no event loops and no queues, so the
         // catalog's loop is used instead.
         this.probes = new DrainProbes(context, loops.isEmpty() ? commands.loop() : loops.get(0));
@@ -129,19 +130,26 @@ public final class QueueRegistry {
         newestQueue = Math.max(newestQueue, queue.site().id());
     }
 
-    /** An ordered ring has moved keys to or from a queue, or one of the queue's ring waits has ended. */
+    /** A ring wait that held a queue back has ended, or the queue's retirement has changed. */
     public void ringWaitsChanged(QueueRecord queue) {
+        tell(queue, RunningQueue::ringWaitsChanged);
+    }
+
+    private void tell(QueueRecord queue, BiConsumer<RunningQueue, Loop> notice) {
         RunningQueue leader = local.get(queue.site().id());
         if (leader != null) {
-            leader.ringWaitsChanged(context.commands().loop());
+            notice.accept(leader, context.commands().loop());
         }
     }
 
-    /**
-     * Schedules a notice to a local queue that has lost keys of an ordered ring and gained none; see {@link
-     * BarrierRounds}.
-     */
-    public void lostKeys(QueueRecord queue) {
+    /** See {@link RunningQueue#settledEpoch}. It is 0 for a queue that does not run on this node. */
+    public long settledEpoch(QueueRecord queue) {
+        RunningQueue leader = local.get(queue.site().id());
+        return leader == null ? 0 : leader.settledEpoch();
+    }
+
+    /** Schedules a notice to a local queue that has gained or lost keys of an ordered ring; see {@link BarrierRounds}. */
+    public void epochRaised(QueueRecord queue) {
         if (runs(queue)) {
             rounds.add(queue);
         }

@@ -57,6 +57,12 @@ public interface RunningQueue extends QueueLeader {
     /** See {@link QueueRegistry#ringWaitsChanged}. Call it on the given loop. */
     void ringWaitsChanged(Loop from);
 
+    /** Makes the queue set the barrier of its epoch if it has lost keys; see {@link BarrierRounds}. Call it on the given loop. */
+    void epochRaised(Loop from);
+
+    /** The last epoch before whose barrier the queue has safely settled all that others wait for. Any thread may call it. */
+    long settledEpoch();
+
     /** Makes the queue read its {@linkplain SpreadRings#placeOf place} on a ring that spreads its consumers. */
     void placeChanged();
 
