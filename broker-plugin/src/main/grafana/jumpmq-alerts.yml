@@ -236,7 +236,7 @@ groups:
           severity: warning
         annotations:
           summary: "Keys of exchange {{ $labels.exchange }} in {{ $labels.vhost }} may have been processed out of order"
-          description: "After a ring change, a queue settled nothing for x-ordered-timeout. The log names it: check its consumers."
+          description: "After a ring change, the wait of moved keys for their old queue timed out. The log names that queue: check its consumers."
       - alert: JumpMqKeysSpreadUnevenly
         expr: min by (job, vhost, exchange) (jumpmq_ring_chi_squared_p_value) < 0.000001
         for: 10m

@@ -60,8 +60,12 @@ class RingPreviewsTest {
     }
 
     private void publish(int count, IntFunction<String> keys) throws Exception {
+        publish("x", count, keys);
+    }
+
+    private void publish(String ring, int count, IntFunction<String> keys) throws Exception {
         for (int i = 0; i < count; i++) {
-            channel.basicPublish("x", keys.apply(i), null, new byte[0]);
+            channel.basicPublish(ring, keys.apply(i), null, new byte[0]);
         }
         channel.waitForConfirmsOrDie(Timeouts.MILLIS);
     }
@@ -157,14 +161,14 @@ class RingPreviewsTest {
     }
 
     @Test
-    void aPreviewWarnsOfAReorderedBacklogUnlessTheRingIsOrdered() throws Exception {
-        declareRing("ordered", Map.of("x-ordered", true));
-        publish(100, i -> "key-" + i);
+    void aPreviewWarnsOfAReorderedBacklogOnlyIfOrderIsSwitchedOff() throws Exception {
+        declareRing("plain", Map.of("x-ordered", false));
+        publish("plain", 100, i -> "key-" + i);
 
         await().untilAsserted(() ->
-                assertThat(ring("set x c=1 --dry-run").out()).contains("may overtake", "a backlog of 100: a, b."));
-        assertThat(warnings("x", "\"a\": 0")).contains("reordered", "stranded");
-        assertThat(warnings("ordered", "\"c\": 1")).doesNotContain("reordered");
+                assertThat(ring("set plain c=1 --dry-run").out()).contains("may overtake", "a backlog of 100: a, b."));
+        assertThat(warnings("plain", "\"a\": 0")).contains("reordered", "stranded");
+        assertThat(warnings("x", "\"c\": 1")).doesNotContain("reordered");
     }
 
     @Test
@@ -225,11 +229,11 @@ class RingPreviewsTest {
     @Test
     void listShowsWholeNames() throws Exception {
         String name = "orders.".repeat(10) + "1";
-        declareRing(name, Map.of("x-ordered", true));
+        declareRing(name, Map.of("x-ordered", false));
 
         assertThat(ring("list").out())
-                .containsPattern(name + " +2 +2 +0.0% +yes")
-                .containsPattern("\nx +2 .* no ");
+                .containsPattern(name + " +2 +2 +0.0% +no ")
+                .containsPattern("\nx +2 .* yes");
         assertThat(Api.json(ring("list --format json").out())).hasSize(2);
         assertThat(ring("list -p none").err()).contains("no virtual host 'none'");
     }

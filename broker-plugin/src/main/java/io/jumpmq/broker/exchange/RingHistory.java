@@ -19,7 +19,8 @@ public final class RingHistory {
 
     private final Deque<Kept> kept = new ArrayDeque<>();
 
-    // The last result of entries(), and the state that it leads to. Each queue of the ring reads it for each of its waits.
+    // The last result of entries(), and the state that it leads to. Each queue of the ring reads it for each of its
+    // waits.
     private List<Entry> entries = List.of();
     private @Nullable RingState<RingMember> entriesLeadTo;
 

@@ -115,7 +115,8 @@ final class RingWaitWatch {
         }
         isPolling = watchRingWaits(timeouts.clock() - before) || isAhead;
         if (isPolling) {
-            // A queue that has settled everything only waits for its log or the catalog, and needs to poll only in case they fail.
+            // A queue that has settled everything only waits for its log or the catalog, and needs to poll only in case
+            // they fail.
             boolean isIdle = context.commands().isCutOff() || drainedEpoch >= barriers.lastEpoch();
             long delay = isIdle ? MAX_POLL_MILLIS : Math.min(1 + sinceRestart / 8, MAX_POLL_MILLIS);
             timer = mailbox.schedule(this::poll, delay);

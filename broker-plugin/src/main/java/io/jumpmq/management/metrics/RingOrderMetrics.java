@@ -32,12 +32,12 @@ final class RingOrderMetrics {
                 String[] labels = {"vhost", vhost.name(), "exchange", exchange.name()};
                 families.gauge(
                         "ring_waiting_queues",
-                        "Queues of an ordered ring that wait for others to drain",
+                        "Queues in which moved keys wait for their old queues",
                         ReportedWait.queues(waits).size(),
                         labels);
                 families.counter(
                         "ring_wait_timeouts",
-                        "Waits of an ordered ring that x-ordered-timeout ended",
+                        "Waits of an ordered ring that have timed out",
                         router.timeouts().sum(),
                         labels);
                 families.gauge(

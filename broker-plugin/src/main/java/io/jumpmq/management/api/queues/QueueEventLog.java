@@ -70,7 +70,7 @@ public final class QueueEventLog {
                     unlimited.member());
         } else if (event instanceof QueueEvent.WaitTimedOut drain) {
             SERVER.warn(
-                    "{}: ordered exchange '{}' no longer waits for queue '{}', which {} for {} ms (x-ordered-timeout);"
+                    "{}: ordered exchange '{}' no longer waits for queue '{}', which {} for {} ms;"
                             + " the keys that moved may be processed out of order",
                     queue,
                     drain.exchange(),
@@ -80,7 +80,7 @@ public final class QueueEventLog {
         } else if (event instanceof QueueEvent.ChainTimedOut chain) {
             SERVER.warn(
                     "{}: ordered exchange '{}' ended a chain of waits, because queue '{}' {} after an earlier wait had"
-                            + " timed out (x-ordered-timeout); the keys that moved may be processed out of order",
+                            + " timed out; the keys that moved may be processed out of order",
                     queue,
                     chain.exchange(),
                     chain.queue(),

@@ -29,6 +29,6 @@ record RingWaitExplanation(String exchange, String awaited) implements Explanati
 
     @Override
     public String advice() {
-        return "Deliveries resume by themselves. To shorten the wait, speed up the consumers of that queue.";
+        return "The queue's other keys are not delayed. To shorten the wait, speed up the consumers of the old queue.";
     }
 }
