@@ -270,16 +270,22 @@ class SpreadConsumersTest {
         assertThat(busy.done).isGreaterThan(125 * 49L);
     }
 
-    /** The last queues' deliveries wait in the line for longer than a first pause waits for a consumer with room. */
+    /**
+     * Spring and pika process nothing until they have subscribed to all queues. The last queues' deliveries then wait in the line for
+     * longer than a first pause waits for a consumer with room.
+     */
     @Test
-    void aPauseLastsWhileTheWorkerIsBusyWithItsOtherQueues() {
+    void aWorkerThatSubscribesSlowlyTakesNoBacklogMeanwhile() {
         Worker first = scene.connect();
-        first.prefetch = 0;
+        first.prefetch = 250;
+        first.jobMillis = Long.MAX_VALUE;
+        for (QueueUnderTest queue : scene.queues) {
+            first.subscribe(List.of(queue));
+            scene.run(200);
+        }
         first.jobMillis = 50;
-        first.subscribe(scene.queues);
-        scene.run(500);
         scene.start(3);
-        scene.run(6_000);
+        scene.run(5_000);
         assertThat(scene.shares()).containsOnly(12);
     }
 

@@ -155,6 +155,7 @@ final class SpreadScene {
             for (QueueUnderTest test : some) {
                 Feed feed = new Feed(this, test, hasThreadPerQueue ? queues.indexOf(test) : thread);
                 feeds.add(feed);
+                feed.handler.window.subscribed(feed.share, now);
                 test.queue.add(feed.consumer, now);
             }
             return this;

@@ -91,6 +91,14 @@ public final class ChannelWindow {
     private int delivered;
     private int unsettled;
     private long lastLatencyMillis;
+    private long subscribedMillis = Long.MIN_VALUE;
+
+    /** Notes a new consumer. Many clients process nothing until they have subscribed to all queues, and need no more deliveries for that. */
+    public void subscribed(Share share, long nowMillis) {
+        if (share.limit != NO_LIMIT) {
+            subscribedMillis = nowMillis;
+        }
+    }
 
     /** Notes a delivery that needs a settlement. Returns what {@link #settled} needs, which is null if the window does not apply. */
     public @Nullable Sent delivered(Share share, long nowMillis) {
@@ -153,6 +161,9 @@ public final class ChannelWindow {
             return;
         }
         List.copyOf(busy).forEach(this::followPolicy);
+        if (subscribedMillis >= nowMillis - AckPattern.SILENT_MILLIS) {
+            return;
+        }
         window.widenIfSilent(unsettled, unsettled + Math.max(SILENT_STEP, unsettled / 4), nowMillis);
         // While the client works on other deliveries, more room would make a queue take its hand-over for stalled.
         boolean isWaiting = !pattern.hasAcknowledgedSince(nowMillis - AckPattern.SILENT_MILLIS);
