@@ -138,7 +138,8 @@ class RingPreviewsTest {
                 .isEqualTo(0.0);
         assertThat(ring("preview x a=10 b=10").out())
                 .contains(
-                        "45.0% of all keys move\nThe minimum for these shares is 0.0%",
+                        "45.0% of all keys move\nTo stay in order, moved keys may wait for less than a second.\n"
+                                + "The minimum for these shares is 0.0%",
                         "WARNING: 45.0% of all keys move although");
         assertThat(preview("x", "\"a\": 3").path("moved_minimum").asDouble()).isEqualTo(0.25);
         assertThat(warnings("x", "\"a\": 3")).doesNotContain("excess_movement");
