@@ -573,6 +573,25 @@ class ProblemsTest extends KeyScenario {
     }
 
     @Test
+    void theLackOfAConsumerBeginsWithTheBacklog() throws Exception {
+        channel.exchangeDeclare("idle", "x-consistent-hash", false, true, null);
+        for (String queue : List.of("late", "early")) {
+            declare(queue, Map.of());
+            channel.queueBind(queue, "idle", "1");
+        }
+        publish("", "early", Map.of(), "m");
+        awaitRow("no_consumers"); // Both queues have now been unused for 10 s.
+        channel.queuePurge("early");
+        long beforeMillis = System.currentTimeMillis();
+
+        publish("", "late", Map.of(), "m");
+
+        JsonNode row = awaitRow("no_consumers");
+        assertThat(row.path("name").asText()).isEqualTo("late");
+        assertThat(row.path("age_milliseconds").asLong()).isLessThan(System.currentTimeMillis() - beforeMillis + 1_000);
+    }
+
+    @Test
     void anUnboundQueueIsListedOnlyWhileItHasMessagesOfItsRing() throws Exception {
         // These queues come first, so their rows would appear no later than the expected ones.
         channel.exchangeDeclare("left", "x-consistent-hash");

@@ -13,6 +13,7 @@ final class Lease {
     private long endMillis = QueueEntry.NEVER;
     private boolean hasExpired;
     private volatile long unusedSinceMillis = QueueEntry.NEVER;
+    private volatile long backlogSinceMillis;
     private boolean hasHadConsumer;
     private volatile long missesConsumerSinceMillis = QueueEntry.NEVER;
 
@@ -63,6 +64,18 @@ final class Lease {
     /** Since when the queue has had no consumer, no {@code basic.get} and no pause. Any thread may call it. */
     long unusedSinceMillis() {
         return unusedSinceMillis;
+    }
+
+    /** Notes that a message arrives while none is ready. */
+    void backlogBegins(long nowMillis) {
+        if (unusedSinceMillis != QueueEntry.NEVER) {
+            backlogSinceMillis = nowMillis;
+        }
+    }
+
+    /** When a backlog last began while the queue was unused; 0 if none has. Any thread may call it. */
+    long backlogSinceMillis() {
+        return backlogSinceMillis;
     }
 
     /** Cancels the lease, so that the queue never expires. */

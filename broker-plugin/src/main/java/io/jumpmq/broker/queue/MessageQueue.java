@@ -125,6 +125,9 @@ public final class MessageQueue {
             @Nullable PublishTicket ticket,
             long nowMillis) {
         if (!lifecycle.isClosed()) {
+            if (ready() == 0) {
+                lease.backlogBegins(nowMillis);
+            }
             return intake.publish(settings(), message, stamp, redelivered, ticket, nowMillis);
         } else if (ticket != null) {
             ticket.refused();

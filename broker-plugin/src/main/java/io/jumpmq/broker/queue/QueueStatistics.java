@@ -298,6 +298,7 @@ public final class QueueStatistics {
                 ready.isStopped() || forwarding.paging.pager.isStopped(),
                 consumers.count(),
                 active == null ? null : active.tag(),
+                lease.backlogSinceMillis(),
                 counters);
     }
 

@@ -82,6 +82,7 @@ final class FiguresCodec {
                 in.readBoolean(),
                 in.readInt(),
                 in.readBoolean() ? Wire.readString(in) : null,
+                /* backlogSinceMillis= */ 0,
                 counters(in));
     }
 

@@ -31,7 +31,7 @@ import java.util.Optional;
 /** Stands in for a leader that is absent or unreachable, and fails every request at once. */
 final class UnreachableQueue implements LeaderPort {
     static final QueueFigures NO_FIGURES =
-            new QueueFigures(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false, 0, null, new QueueCounters());
+            new QueueFigures(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, false, 0, null, 0, new QueueCounters());
 
     private final String name;
     private final Runnable countDrop;

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * A queue that this node leads, and that has a {@link Membership} in a ring. Any thread may read these values; they may
  * be slightly out of date.
  *
- * @param unusedMillis for how long it has had no consumer, no {@code basic.get} and no operator's pause; see {@link #unusedMillisOf}
+ * @param unusedMillis see {@link #unusedMillisOf}
+ * @param isPastGrace whether it has been unused, with or without messages, for longer than a restart of its consumer takes
  * @param hasUnusedBacklogSinceStart see {@link QueueLeader#hasUnusedBacklogSinceStart}; false while its messages wait as expected
  * @param oldestExchange see {@link QueueLeader#oldestExchange}
  */
@@ -25,6 +26,7 @@ public record RingQueue(
         Membership membership,
         QueueFigures figures,
         long unusedMillis,
+        boolean isPastGrace,
         boolean hasUnusedBacklogSinceStart,
         @Nullable String oldestExchange) {
     /** The {@linkplain RingTopology.Role roles} in which a queue needs a consumer. Nodes exchange these names. */
@@ -58,21 +60,23 @@ public record RingQueue(
                 membership,
                 leader.figures(),
                 unusedMillisOf(leader, nowMillis),
+                !leader.waitsAsExpected() && leader.unusedSinceMillis() <= nowMillis - GRACE_MILLIS,
                 hasUnusedBacklog,
                 leader.oldestExchange());
     }
 
     /**
-     * For how long the status counts a queue as unused. That is 0 while its messages {@linkplain QueueLeader#waitsAsExpected wait as
-     * expected}, because it then needs no consumer yet.
+     * For how long a queue's backlog has had no consumer, no {@code basic.get} and no operator's pause. That is 0 while its messages
+     * {@linkplain QueueLeader#waitsAsExpected wait as expected}, because it then needs no consumer yet.
      */
     public static long unusedMillisOf(QueueLeader leader, long nowMillis) {
-        return leader.waitsAsExpected() ? 0 : Math.max(0, nowMillis - leader.unusedSinceMillis());
+        long sinceMillis = Math.max(leader.unusedSinceMillis(), leader.figures().backlogSinceMillis());
+        return leader.waitsAsExpected() ? 0 : Math.max(0, nowMillis - sinceMillis);
     }
 
     /** Whether it has messages, and has had no consumer for longer than a restart takes. */
     public boolean isUnserved() {
-        return figures.ready() > 0 && unusedMillis >= GRACE_MILLIS;
+        return figures.ready() > 0 && isPastGrace;
     }
 
     /** Whether it is {@linkplain #isUnserved unserved}, or may have been so before its leader started. */

@@ -80,13 +80,13 @@ class RingProblemsTest {
     }
 
     @Test
-    void aRowStaysOnItsLineAndOnlyTheFirstTenArePrinted() {
+    void aRowStaysOnItsLineAndOneLineStandsForTheOthersOfItsKind() {
         String[] rows = new String[12];
         Arrays.fill(rows, row("bound", "critical").replace("Cause.", "a\\nb\\u001b[2J"));
 
         assertThat(health(RING, list(rows)).banner())
-                .hasLineCount(11)
+                .hasLineCount(2)
                 .doesNotContain("\u001b")
-                .endsWith("lists 2 more for this ring's queues.\n");
+                .endsWith("bound and 6 more. 'jumpmq problems' lists them.\n");
     }
 }

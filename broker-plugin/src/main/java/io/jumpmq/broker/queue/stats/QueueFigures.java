@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param persistentBytes the size of their bodies
  * @param stopped whether deliveries have stopped at an unreadable message
  * @param activeTag the tag of the single active or the exclusive consumer
+ * @param backlogSinceMillis when a backlog last began while the queue was unused; 0 if none has, or if another node leads the queue
  */
 public record QueueFigures(
         int ready,
@@ -28,4 +29,5 @@ public record QueueFigures(
         boolean stopped,
         int consumers,
         @Nullable String activeTag,
+        long backlogSinceMillis,
         QueueCounters counters) {}

@@ -202,7 +202,7 @@ class QueueProblemsTest {
         results.put("keys", replacing(KeyOperations.class, leader.keys(), Map.of("figures", stuck)));
         results.put(
                 "figures",
-                new QueueFigures(ready, 0, 0, 0, 0, dead, 0, 0, 0, 0, is("stopped"), consumers, null, counters));
+                new QueueFigures(ready, 0, 0, 0, 0, dead, 0, 0, 0, 0, is("stopped"), consumers, null, 0, counters));
         results.put("deadLettersFailSinceMillis", node.nowMillis() - AGE.millis());
         results.put("unusedSinceMillis", Long.MAX_VALUE);
         results.put("keepsDeadLetters", is("kept-dead-letter"));
