@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DestinationKind;
+import io.jumpmq.broker.catalog.LostOrder;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.flow.Congestion;
@@ -122,6 +123,11 @@ class FullDiskTest {
         SimulatedNode empty = start(catalogDisk.kill(), messageDisk.kill());
         assertThat(queues(empty)).as("deletions are recorded").isEmpty();
         assertThat(bindings(empty)).isEqualTo(bindings(node));
+        assertThat(vhost(empty).ringWaits().lostOrders("ch"))
+                .as("the waits that did not fit")
+                .isNotEmpty()
+                .hasSizeLessThan(declared.size())
+                .allMatch(lost -> lost.cause() == LostOrder.Cause.LIMIT);
 
         catalogDisk.room(1 << 30);
         for (int i = 0; i < 200 && node.broker().backpressure().congestion() != Congestion.NONE; i++) {

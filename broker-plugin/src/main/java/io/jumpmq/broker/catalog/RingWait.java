@@ -20,6 +20,11 @@ public record RingWait(String exchange, long ringEpoch, long epoch, long queueId
         return new RingWait(exchange, RING_DELETED, epoch, queueId, queue, gaining);
     }
 
+    /** Whether the ring that began this wait still exists. */
+    public boolean hasRing() {
+        return ringEpoch != RING_DELETED;
+    }
+
     /** Whether any queue waits. None does if the change emptied the ring. */
     public boolean isAwaited() {
         return !gaining.isEmpty();

@@ -174,6 +174,11 @@ public final class CatalogJournal {
         }
     }
 
+    /** Whether changes for which no space was reserved fit into half of the reserve's margin, which is one step. */
+    synchronized boolean hasSpare(List<Change> changes) {
+        return 2L * decision(changes, end).limit() <= left() + step / 2;
+    }
+
     /** Appends a record that cancels the changes of the last {@link #append}, because they could not be applied. */
     synchronized void retract() throws IOException {
         write(Records.payload(Records.RETRACTED));

@@ -101,7 +101,8 @@ public final class JournalRecorder implements CatalogRecorder {
         if (journal.append(decision.noted(), false)) {
             return decision.noted();
         }
-        return journal.append(decision.changes(), decision.isShrinking()) ? decision.changes() : List.of();
+        boolean always = decision.isRemovalWithWaits() ? journal.hasSpare(decision.changes()) : decision.isShrinking();
+        return journal.append(decision.changes(), always) ? decision.changes() : List.of();
     }
 
     private void apply(List<Change> changes, CatalogLog.Machine catalog) throws IOException {

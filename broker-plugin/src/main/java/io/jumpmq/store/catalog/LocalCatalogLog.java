@@ -115,8 +115,11 @@ public final class LocalCatalogLog implements CatalogLog {
             return tooLarge;
         }
         try {
-            return decision.changes().isEmpty() || recorder.record(decision, machine())
-                    ? new Outcome.Committed(decision.changes())
+            if (decision.changes().isEmpty() || recorder.record(decision, machine())) {
+                return new Outcome.Committed(decision.changes());
+            }
+            return decision.isRemovalWithWaits()
+                    ? record(decision.withoutWaits(machine().catalog()))
                     : Outcome.noRoom();
         } catch (IOException e) {
             return failed(e);

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.codec.ChangeCodec;
+import io.jumpmq.broker.catalog.decision.UnrecordedWaits;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.value.AmqpException;
 import io.jumpmq.value.ReplyCode;
@@ -53,6 +54,17 @@ public interface CatalogLog {
         /** Whether all changes are removals, which are accepted on a full disk too. */
         public boolean isShrinking() {
             return changes.stream().allMatch(Change.Shrinking.class::isInstance);
+        }
+
+        /** Whether it is a removal that also begins ring waits, for which no space is reserved. */
+        public boolean isRemovalWithWaits() {
+            return isShrinking() && UnrecordedWaits.areIn(changes);
+        }
+
+        /** Returns this decision with a record of lost order in place of the ring waits that it begins. */
+        public Decision withoutWaits(Catalog catalog) {
+            List<Change> kept = UnrecordedWaits.leftOutOf(changes, catalog);
+            return new Decision(kept, kept, durable);
         }
 
         /**
