@@ -16,6 +16,7 @@ import io.jumpmq.management.http.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -164,6 +165,36 @@ class RingWorkersTest extends BrokerScene {
 
         assertThat(get("policies/%2F/spread").path("warning").asText())
                 .startsWith("spread-consumers has no effect on the topic exchange 'orders', because");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theNoteSaysWhyAWorkerGetsNothingUntilTheCauseHasEnded(boolean isAutomatic) throws Exception {
+        declare(Map.of("x-spread-consumers", true));
+        Channel first = connect("guest", "first");
+        CountDownLatch delivered = new CountDownLatch(QUEUES.size());
+        for (String queue : QUEUES) {
+            first.basicConsume(queue, isAutomatic, (tag, delivery) -> delivered.countDown(), tag -> {});
+            first.basicPublish("", queue, null, new byte[0]);
+        }
+        await().until(() -> delivered.getCount() == 0);
+        assertThat(workers(api).note()).isNull();
+        Channel second = connect("guest", "second");
+
+        subscribe(second, 0, QUEUES);
+
+        await().untilAsserted(() -> assertThat(run("ring show orders"))
+                .containsPattern("\nsecond +\\S+ +0.0% ")
+                .contains("Note: The ring has yet to hand over 2 queues from 'first'. "
+                        + (isAutomatic ? "A worker with automatic acknowledgement" : "A queue moves only when")));
+        assertThat(get("problems").path("problems")).isEmpty();
+        if (isAutomatic) {
+            second.close();
+        } else {
+            first.basicAck(0, true);
+        }
+        await().untilAsserted(() -> assertThat(workers(api).note()).isNull());
+        assertThat(workers(api).connections().get(0).share()).isEqualTo(isAutomatic ? 1 : 0.5);
     }
 
     @Test

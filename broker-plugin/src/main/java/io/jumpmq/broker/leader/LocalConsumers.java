@@ -13,7 +13,6 @@ import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Resumed;
 import io.jumpmq.broker.queue.port.Resumption;
 import io.jumpmq.broker.queue.port.Settlement;
-import io.jumpmq.broker.queue.port.Subscription;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -108,12 +107,6 @@ final class LocalConsumers {
         return active == null
                 ? known == null || !known.consumer().standsBy()
                 : known != null && known.consumer() == active;
-    }
-
-    /** Any thread. */
-    long activeWorker() {
-        QueueConsumer active = core.activeConsumer();
-        return active == null ? Subscription.NO_WORKER : active.worker();
     }
 
     /** See {@link QueuePort#memberOf}. Any thread. */

@@ -17,7 +17,9 @@ import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.port.RunningPage;
 import io.jumpmq.broker.queue.port.RunningPage.Running;
+import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.Retries;
+import io.jumpmq.broker.queue.stats.ActiveWorker;
 import io.jumpmq.broker.queue.stats.ElasticFigures;
 import io.jumpmq.broker.queue.stats.ElasticSnapshot;
 import io.jumpmq.broker.queue.stats.QueueCounters;
@@ -246,6 +248,13 @@ public final class QueueStatistics {
     public @Nullable RingQueueStatus ringStatus() {
         RingQueueMeter meter = meter();
         return meter == null ? null : meter.status();
+    }
+
+    /** See {@code QueueLeader.activeWorker}. */
+    public ActiveWorker activeWorker() {
+        QueueConsumer active = consumers.active();
+        return new ActiveWorker(
+                active == null ? Subscription.NO_WORKER : active.worker(), consumers.handOverObstacle());
     }
 
     /** See {@code QueueLeader.overdueSuccessorWait}. */

@@ -4,6 +4,7 @@ import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.retry.OutageGate;
+import io.jumpmq.broker.queue.stats.HandOverObstacle;
 import io.jumpmq.broker.queue.stats.SuccessorWait;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -215,6 +216,11 @@ public final class Consumers implements OutageGate {
     public boolean isHandingOver() {
         return dispatcher instanceof SingleActiveDispatcher single
                 && (single.isHandingOver() || predecessors.holdBack(active()));
+    }
+
+    /** Null unless the queue's ring has assigned it to another worker than the active one. Any thread may call it. */
+    public @Nullable HandOverObstacle handOverObstacle() {
+        return dispatcher instanceof SingleActiveDispatcher single ? single.handOverObstacle() : null;
     }
 
     /** The consumer that is to get this message; null if none can take it now. */

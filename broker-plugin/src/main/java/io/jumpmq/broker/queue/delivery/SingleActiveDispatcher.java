@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue.delivery;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.consumer.RoundRobin;
 import io.jumpmq.broker.queue.log.QueueEntry;
+import io.jumpmq.broker.queue.stats.HandOverObstacle;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -128,6 +129,13 @@ public final class SingleActiveDispatcher implements Dispatcher {
     /** See {@link Consumers#isHandingOver}. */
     boolean isHandingOver() {
         return spreading != null && spreading.delaysMessages();
+    }
+
+    /** See {@link Consumers#handOverObstacle}. */
+    @Nullable HandOverObstacle handOverObstacle() {
+        Spreading rule = spreading;
+        QueueConsumer current = active;
+        return rule == null || current == null ? null : rule.obstacle(current);
     }
 
     /** The next time at which {@link #prepareDeliveries} has work. */

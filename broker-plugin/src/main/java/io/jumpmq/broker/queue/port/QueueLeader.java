@@ -2,6 +2,7 @@ package io.jumpmq.broker.queue.port;
 
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
+import io.jumpmq.broker.queue.stats.ActiveWorker;
 import io.jumpmq.broker.queue.stats.GiveUps;
 import io.jumpmq.broker.queue.stats.PausePeriod;
 import io.jumpmq.broker.queue.stats.RetirementProgress;
@@ -73,8 +74,8 @@ public interface QueueLeader extends LeaderPort, LogListener {
     /** See {@code Deliveries.consumerCapacity}. Any thread may call it. */
     double consumerCapacity(long nowMillis);
 
-    /** The {@link Subscription#worker} of the single active consumer, or {@link Subscription#NO_WORKER}. Any thread may call it. */
-    long activeWorker();
+    /** The worker of the single active consumer. Any thread may call it. */
+    ActiveWorker activeWorker();
 
     /** See {@code OldestMessage.isKeptDeadLetter}. Any thread may call it. */
     boolean keepsDeadLetters();

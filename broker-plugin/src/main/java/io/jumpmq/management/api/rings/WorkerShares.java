@@ -1,11 +1,13 @@
 package io.jumpmq.management.api.rings;
 
 import io.jumpmq.broker.queue.port.WorkerIds;
+import io.jumpmq.broker.queue.stats.HandOverObstacle;
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +46,9 @@ final class WorkerShares {
 
     private final int unlisted;
 
+    /** The queues that should pass to another worker. */
+    private final Map<HandOverObstacle, BitSet> delayed = new EnumMap<>(HandOverObstacle.class);
+
     /** @param weights those of the ring's queues that have a single active consumer, by name */
     WorkerShares(Map<String, Integer> weights, int bucketCount, List<WorkersPart> parts) {
         this.queues = List.copyOf(weights.keySet());
@@ -57,6 +62,7 @@ final class WorkerShares {
         Map<String, Long> activeWorkers = new HashMap<>();
         for (WorkersPart part : parts) {
             part.activeWorkers().forEach((queue, id) -> activeWorkers.put(queue, WorkerIds.workerOf(id)));
+            part.delayed().forEach(this::add);
             for (int i = 0; i < part.queues().size(); i++) {
                 priorities.merge(part.queues().get(i), part.priorities().get(i), Math::max);
             }
@@ -67,6 +73,14 @@ final class WorkerShares {
         workers.sort(Comparator.comparingLong((Worker worker) -> -weight(worker))
                 .thenComparing(worker -> String.valueOf(worker.reported.clientName()))
                 .thenComparing(worker -> worker.reported.connection()));
+    }
+
+    private void add(WorkersPart.Delayed handOver) {
+        Integer index = indexes.get(handOver.queue());
+        if (index != null) {
+            delayed.computeIfAbsent(handOver.obstacle(), obstacle -> new BitSet())
+                    .set(index);
+        }
     }
 
     /** A queue whose leader has not reported counts for no worker. */
@@ -136,6 +150,19 @@ final class WorkerShares {
                 .max(Comparator.comparingInt(worker -> worker.active.cardinality()))
                 .filter(busiest -> 2 * sharable(busiest, spread).cardinality() > queues.size())
                 .map(this::document);
+    }
+
+    /** The hand-overs that are due, for each obstacle. */
+    List<HandOverNote.Delay> delayedHandOvers() {
+        return delayed.entrySet().stream()
+                .map(entry -> new HandOverNote.Delay(
+                        entry.getKey(),
+                        entry.getValue().cardinality(),
+                        workers.stream()
+                                .filter(worker -> worker.active.intersects(entry.getValue()))
+                                .map(worker -> document(worker).name())
+                                .toList()))
+                .toList();
     }
 
     /** Evenly spread shares differ by up to one queue's weight. */

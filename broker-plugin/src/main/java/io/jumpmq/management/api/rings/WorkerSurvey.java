@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.queue.port.QueueLeader;
+import io.jumpmq.broker.queue.stats.ActiveWorker;
 import io.jumpmq.management.api.common.Listing;
 import io.jumpmq.management.api.common.ScatterGather.Part;
 import io.jumpmq.management.api.connections.ConnectionResources;
@@ -50,7 +51,7 @@ final class WorkerSurvey {
         this.bucketCount = ring.bucketCount();
         ring.weights()
                 .forEach((member, weight) -> queuesOf(member, queues)
-                        .filter(queue -> queue.hasSingleActiveConsumer())
+                        .filter(QueueRecord::hasSingleActiveConsumer)
                         .forEach(queue -> weights.merge(queue, weight, Integer::sum)));
         this.spread = weights.keySet().stream()
                 .filter(queues::isSpread)
@@ -93,8 +94,8 @@ final class WorkerSurvey {
                                 .toList()));
     }
 
-    private Map<String, Long> activeWorkers(Node node) {
-        Map<String, Long> workers = new HashMap<>();
+    private Map<String, ActiveWorker> activeWorkers(Node node) {
+        Map<String, ActiveWorker> workers = new HashMap<>();
         for (QueueRecord queue : weights.keySet()) {
             QueueLeader leader = node.broker().queues().localQueue(queue.site().id());
             if (leader != null) {
@@ -126,6 +127,7 @@ final class WorkerSurvey {
         RingWorkers.Note note = unreported.isEmpty()
                 ? shares.withMostQueues(spread)
                         .flatMap(busiest -> SpreadAdvice.of(call, ring, busiest, weights.size()))
+                        .or(() -> HandOverNote.of(shares.delayedHandOvers()))
                         .orElse(null)
                 : null;
         return Optional.of(new RingWorkers(

@@ -3,6 +3,8 @@ package io.jumpmq.management.api.rings;
 import io.jumpmq.broker.catalog.ConsumerWorker;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.WorkerIds;
+import io.jumpmq.broker.queue.stats.ActiveWorker;
+import io.jumpmq.broker.queue.stats.HandOverObstacle;
 import io.jumpmq.session.ConnectionInfo;
 import io.jumpmq.session.ConsumerInfo;
 import java.util.ArrayList;
@@ -26,12 +28,14 @@ import org.jspecify.annotations.Nullable;
  * @param priorities for each queue, the highest priority among these workers' consumers
  * @param activeWorkers for each queue that this node leads, the id of the worker with its active consumer. Only the leader knows
  *     that at once: other nodes learn it up to a second later
+ * @param delayed those of these queues that should pass to another worker
  * @param omitted the number of further workers, which have the fewest active queues
  */
 record WorkersPart(
         List<String> queues,
         List<Integer> priorities,
         Map<String, Long> activeWorkers,
+        List<Delayed> delayed,
         List<Worker> workers,
         int omitted) {
     /** The most workers that a node reports, and that a ring's document lists. */
@@ -53,11 +57,14 @@ record WorkersPart(
             String subscribed,
             String preferred) {}
 
+    record Delayed(String queue, HandOverObstacle obstacle) {}
+
     private record Subscribed(ConnectionInfo connection, ConsumerInfo consumer) {}
 
     private record Ranked(Worker worker, long activeCount) {}
 
-    static WorkersPart of(List<QueueRecord> queues, Map<String, Long> activeWorkers, List<ConnectionInfo> connections) {
+    static WorkersPart of(
+            List<QueueRecord> queues, Map<String, ActiveWorker> active, List<ConnectionInfo> connections) {
         Map<QueueRecord, Integer> indexes = new HashMap<>();
         queues.forEach(queue -> indexes.put(queue, indexes.size()));
         List<Integer> priorities = new ArrayList<>(Collections.nCopies(queues.size(), Integer.MIN_VALUE));
@@ -78,11 +85,20 @@ record WorkersPart(
                         .thenComparing(one -> one.worker.connection))
                 .map(Ranked::worker)
                 .toList();
+        Map<String, Long> activeWorkers = new HashMap<>();
+        List<Delayed> delayed = new ArrayList<>();
+        active.forEach((queue, worker) -> {
+            activeWorkers.put(queue, worker.id());
+            if (worker.obstacle() != null) {
+                delayed.add(new Delayed(queue, worker.obstacle()));
+            }
+        });
         int listed = Math.min(workers.size(), MAX_WORKERS);
         return new WorkersPart(
                 queues.stream().map(QueueRecord::name).toList(),
                 priorities,
                 activeWorkers,
+                delayed,
                 workers.subList(0, listed),
                 workers.size() - listed);
     }

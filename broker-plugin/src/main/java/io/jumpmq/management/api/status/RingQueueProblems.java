@@ -47,14 +47,17 @@ public final class RingQueueProblems {
     private static final String LOWER_PREFETCH = "A low prefetch limit lets the worker's queues take turns sooner.";
     private static final String MORE_CAPACITY =
             "Make the consumer faster, or move keys away: lower this queue's weight, or add a"
-                    + " queue to the ring. Only an ordered ring keeps the moved keys in order, and a second consumer on this queue keeps none.";
+                    + " queue to the ring. A second consumer on this queue would lose the order of its keys.";
 
     private static final String SLOW_WORKER = "If the queue's worker is slower than the others, repair or stop it.";
 
     /** The active consumer's connection may serve other queues too, and other workers can take over the queue in order. */
     private static final String MORE_WORKERS = "If the worker is busy with several queues,"
             + " start more workers, and let the ring's policy key spread-consumers share the queues among them. Otherwise make the"
-            + " worker faster, lower this queue's weight, or add a queue to the ring. Only an ordered ring keeps the moved keys in order.";
+            + " worker faster, lower this queue's weight, or add a queue to the ring.";
+
+    private static final String NOT_HANDED_OVER =
+            "The queue should pass to another worker. The ring's list of workers says why it has not.";
 
     private final QueueRecord queue;
     private final QueueLeader leader;
@@ -164,6 +167,8 @@ public final class RingQueueProblems {
     private String capacity() {
         if (!queue.hasSingleActiveConsumer()) {
             return MORE_CAPACITY;
+        } else if (leader.activeWorker().obstacle() != null) {
+            return NOT_HANDED_OVER;
         }
         return status.prefetch().isPresent() ? MORE_WORKERS : SLOW_WORKER + " " + MORE_WORKERS;
     }

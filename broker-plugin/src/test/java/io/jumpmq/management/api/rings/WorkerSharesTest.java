@@ -3,6 +3,7 @@ package io.jumpmq.management.api.rings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.jumpmq.broker.queue.stats.HandOverObstacle;
 import io.jumpmq.management.api.rings.document.RingWorkers;
 import io.jumpmq.management.http.Json;
 import java.util.Base64;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,7 +37,7 @@ class WorkerSharesTest {
         List<WorkersPart.Worker> workers = ids.mapToObj(
                         id -> new WorkersPart.Worker(worker(id), "c" + id, "w" + id, "a" + id, encoded, encoded))
                 .toList();
-        return new WorkersPart(queues, Collections.nCopies(queues.size(), priority), active, workers, 0);
+        return new WorkersPart(queues, Collections.nCopies(queues.size(), priority), active, List.of(), workers, 0);
     }
 
     private static WorkerShares shares(List<String> queues, WorkersPart... parts) {
@@ -90,6 +92,31 @@ class WorkerSharesTest {
                 part(List.of("q1"), 0, Map.of("q1", worker(1) + 2), IntStream.of(1)));
 
         assertThat(shares.listed()).extracting(RingWorkers.Worker::activeQueues).containsExactly(queues(2));
+    }
+
+    @Test
+    void theNoteCountsTheDelayedHandOversOfAllNodesAndNamesAFewWorkers() {
+        List<String> queues = queues(6);
+        Map<String, Long> active = new HashMap<>();
+        queues.forEach(queue -> active.put(queue, worker(1 + active.size())));
+
+        WorkerShares shares = shares(
+                queues,
+                part(queues, 0, active, IntStream.rangeClosed(1, 5)),
+                delaying(HandOverObstacle.UNSETTLED_DELIVERIES, "q0", "q1", "gone"),
+                delaying(HandOverObstacle.UNSETTLED_DELIVERIES, "q2", "q3"),
+                delaying(HandOverObstacle.SUCCESSOR_NOT_READY, "q5"));
+
+        assertThat(HandOverNote.of(shares.delayedHandOvers()).orElseThrow().message())
+                .contains("4 queues from 'w1', 'w2', 'w3' and 1 other worker. A queue moves only when")
+                .contains("hand over 1 queue. The next worker cannot");
+    }
+
+    private static WorkersPart delaying(HandOverObstacle obstacle, String... queues) {
+        List<WorkersPart.Delayed> delayed = Stream.of(queues)
+                .map(queue -> new WorkersPart.Delayed(queue, obstacle))
+                .toList();
+        return new WorkersPart(List.of(), List.of(), Map.of(), delayed, List.of(), 0);
     }
 
     @Test

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param ownConnectionsOnly whether the user may see only their own connections
  * @param unreportedNodes the nodes and routers that are silent. Their workers are missing, and so are the
  *     queues that they lead
- * @param note null unless one worker has most of the queues, and spreading the consumers would change that
+ * @param note null unless spreading the consumers would relieve a worker that has most of the queues, or a hand-over is delayed
  */
 public record RingWorkers(
         int queueCount,
@@ -78,7 +78,7 @@ public record RingWorkers(
     /**
      * Advice, which is no problem and fails no check.
      *
-     * @param command null if the user may not read the policies, from which it is derived
+     * @param command null if no command helps, or if the user may not read the policies, from which it is derived
      */
     public record Note(String message, @Nullable String command) {}
 }
