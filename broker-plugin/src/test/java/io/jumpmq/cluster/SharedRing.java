@@ -64,6 +64,7 @@ final class SharedRing {
 
     final List<String> queues;
     final SpreadInvariants invariants;
+    final SharedRingReceivers receivers;
 
     private final SharedRingHost host;
     private final Dice dice;
@@ -111,6 +112,7 @@ final class SharedRing {
                 IntStream.range(0, dice.between(4, 8)).mapToObj(i -> NAME + i).toList();
         this.ledger = new SharedRingLedger(host::nowMillis);
         this.invariants = new SpreadInvariants(host, counts, ledger, workers, limits);
+        this.receivers = new SharedRingReceivers(host, dice, counts, invariants);
         counts.add(KEY + " by " + setting);
         declare(setting, hasClassicQueues);
         this.changes = new SharedRingChanges(this, host, dice, counts, setting, limits);
@@ -150,6 +152,8 @@ final class SharedRing {
             counts.add(isQuorum ? "shared quorum queues" : "shared classic queues");
             ask(node -> RingCatalogCommands.declareQueue(node, queue, arguments));
         }
+        ask(node -> RingCatalogCommands.declareQueue(
+                node, SharedRingReceivers.QUEUE, Map.of("x-single-active-consumer", true, "x-queue-type", "quorum")));
     }
 
     // What the operator does.
@@ -181,6 +185,11 @@ final class SharedRing {
         workers.stream().filter(worker -> worker.profile.equals(profile)).forEach(worker -> worker.hangs = on);
     }
 
+    void cancel(Profile profile) {
+        workers.stream().filter(worker -> worker.profile.equals(profile)).forEach(SharingWorker::cancel);
+        invariants.changed();
+    }
+
     void publishBurst(int jobs) {
         burst = jobs;
     }
@@ -188,6 +197,7 @@ final class SharedRing {
     /** Ends the connections to a node that is about to stop. */
     void leave(SimulatedNode node) {
         workers.stream().filter(worker -> worker.node == node).forEach(SharedRingClient::hangUp);
+        receivers.leave(node);
         if (hasPublisher() && publisher.node == node) {
             publisher.hangUp();
         }

@@ -30,6 +30,8 @@ final class SharedRingChanges {
         WORKER_WITH_THREADS,
         HANGING_WORKER,
         RESTARTS_UNDER_THE_SAME_NAMES,
+        CLEAN_STOP,
+        AMQP_10_RECEIVERS,
         BATCH_WORKER,
         PREFERRED_WORKERS,
         PARTIAL_WORKER,
@@ -143,6 +145,8 @@ final class SharedRingChanges {
             case WORKER_WITH_THREADS -> visit(List.of(withThreads(dice.between(2, 3), false)));
             case HANGING_WORKER -> hangDuringADeployment();
             case RESTARTS_UNDER_THE_SAME_NAMES -> restartUnderTheSameNames();
+            case CLEAN_STOP -> stopCleanly();
+            case AMQP_10_RECEIVERS -> runReceivers();
             case BATCH_WORKER -> addBatchWorker();
             case PREFERRED_WORKERS -> visit(dice.oneIn(2) ? List.of(profile(1)) : List.of(profile(1), profile(1)));
             case PARTIAL_WORKER ->
@@ -241,6 +245,24 @@ final class SharedRingChanges {
             then(2_000 + dice.below(2_000), () -> ring.kill(old));
         }
         then(5_000, () -> setHanging(hanging, false));
+    }
+
+    /** The worker cancels during a long job, as Spring does, and closes its connection when it has finished its prefetched jobs. */
+    private void stopCleanly() {
+        Profile stopping = withThreads(1, false);
+        ring.start(stopping);
+        then(1_000, () -> {});
+        then(SETTLED, () -> setHanging(stopping, true));
+        then(3_000, () -> ring.cancel(stopping));
+        then(dice.between(2, 12) * 1_000L, () -> setHanging(stopping, false));
+        then(4_000, () -> ring.kill(stopping));
+    }
+
+    private void runReceivers() {
+        then(SETTLED, ring.receivers::attach);
+        then(host.reactionMillis(), ring.receivers::attach);
+        then(host.reactionMillis(), ring.receivers::stopFirst);
+        then(host.reactionMillis(), ring.receivers::stopSecond);
     }
 
     private void setHanging(Profile profile, boolean on) {

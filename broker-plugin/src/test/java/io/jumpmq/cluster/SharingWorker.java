@@ -7,6 +7,7 @@ import io.jumpmq.value.FieldTable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ final class SharingWorker extends SharedRingClient {
             String queue,
             long tag,
             Job job,
+            long assignment,
             boolean isRedelivered,
             long millis,
             boolean isLeaderReplaced) {}
@@ -81,6 +83,8 @@ final class SharingWorker extends SharedRingClient {
 
     /** Whether its handlers finish no job. */
     boolean hangs;
+
+    private boolean hasCancelled;
 
     private final SharedRingLedger ledger;
     private final List<Channel> channels = new ArrayList<>();
@@ -120,15 +124,29 @@ final class SharingWorker extends SharedRingClient {
 
     private void subscribe(Channel channel) {
         channel.isOpen = true;
-        FieldTable arguments = FieldTable.of(
-                profile.isNamed
-                        ? Map.of("x-priority", profile.priority, "x-member-id", profile.name)
-                        : Map.of("x-priority", profile.priority));
+        Map<String, Object> wanted =
+                new HashMap<>(Map.of("x-priority", profile.priority, "x-assignment-headers", true));
+        if (profile.isNamed) {
+            wanted.put("x-member-id", profile.name);
+        }
+        FieldTable arguments = FieldTable.of(wanted);
         peer.send(channel.number, new Method.ChannelOpen());
         peer.send(channel.number, new Method.BasicQos(0, profile.prefetch, false));
         for (String queue : channel.queues) {
             peer.send(channel.number, new Method.BasicConsume(queue, queue, false, false, false, false, arguments));
         }
+    }
+
+    /** Cancels its consumers, and goes on with the jobs that it has. */
+    void cancel() {
+        hasCancelled = true;
+        for (Channel channel : channels) {
+            channel.queues.forEach(queue -> peer.send(channel.number, new Method.BasicCancel(queue, false)));
+        }
+    }
+
+    boolean hasCancelled() {
+        return hasCancelled;
     }
 
     private void acknowledge(Channel channel) {
@@ -145,7 +163,7 @@ final class SharingWorker extends SharedRingClient {
         if (method instanceof Method.BasicConsumeOk ok) {
             channel.confirmed.add(ok.consumerTag());
         } else if (method instanceof Method.BasicDeliver delivery) {
-            buffer(channel, delivery, ledger.job(content.body()));
+            buffer(channel, delivery, content);
         } else if (profile.threads > 0
                 && (method instanceof Method.BasicCancel || method instanceof Method.ChannelClose)) {
             hangUp();
@@ -162,14 +180,15 @@ final class SharingWorker extends SharedRingClient {
         }
     }
 
-    private void buffer(Channel channel, Method.BasicDeliver method, Job job) {
+    private void buffer(Channel channel, Method.BasicDeliver method, SimulatedClient.Content content) {
         String queue = method.consumerTag();
         Delivery delivery = new Delivery(
                 this,
                 channel.number,
                 queue,
                 method.deliveryTag(),
-                job,
+                ledger.job(content.body()),
+                (Long) content.properties().headers().get("x-assignment"),
                 method.redelivered(),
                 host.nowMillis(),
                 host.isFromReplacedLeader(node, queue));
@@ -199,7 +218,7 @@ final class SharingWorker extends SharedRingClient {
                 return false;
             }
         }
-        return true;
+        return !hasCancelled;
     }
 
     boolean isSubscribedTo(String queue) {

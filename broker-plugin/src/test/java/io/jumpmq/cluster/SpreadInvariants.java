@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class SpreadInvariants {
     static final String HAND_OVERS = "hand-overs between running workers";
     static final String TAKEOVERS = "takeovers from a worker that has left";
+    static final String CLEAN_STOPS = "takeovers from a worker that has cancelled";
     static final String EVEN = "checks of even shares";
     static final String PRIORITIES = "checks beside a worker with a lower priority";
     static final String STABLE = "deliveries of a settled ring after a new leader";
@@ -97,6 +98,7 @@ final class SpreadInvariants {
     private final SharedRingLedger ledger;
     private final Collection<SharingWorker> workers;
     private final SpreadLimits limits;
+    private final SharedRingCaches caches;
     private final Map<String, Seen> queues = new LinkedHashMap<>();
 
     // When each of these last happened or lasted.
@@ -130,6 +132,7 @@ final class SpreadInvariants {
         this.ledger = ledger;
         this.workers = workers;
         this.limits = limits;
+        this.caches = new SharedRingCaches(counts, this::mayOverlap);
         this.settleMillis = 13 * limits.steadyMillis() + SharedRing.PREFETCHED_MILLIS + 3 * host.reactionMillis();
     }
 
@@ -179,7 +182,7 @@ final class SpreadInvariants {
         return settledMillis > changeMillis;
     }
 
-    private boolean wasCalmSince(long millis) {
+    boolean wasCalmSince(long millis) {
         return troubleMillis < millis - host.reactionMillis();
     }
 
@@ -191,6 +194,7 @@ final class SpreadInvariants {
         Seen queue = queues.get(delivery.queue());
         checkOneWorker(queue, delivery);
         checkNoRedelivery(delivery);
+        caches.check(delivery);
         ledger.delivered(delivery);
         if (queue.active != null && queue.active != delivery.worker()) {
             checkMove(queue, queue.active, delivery);
@@ -241,8 +245,8 @@ final class SpreadInvariants {
 
     private void checkMove(Seen queue, SharingWorker from, Delivery delivery) {
         checkNotHung(delivery);
-        if (!from.isOpen()) {
-            counts.add(TAKEOVERS);
+        if (!from.isOpen() || from.hasCancelled()) {
+            counts.add(from.isOpen() ? CLEAN_STOPS : TAKEOVERS);
             return;
         }
         boolean hasLostWorker = workers.stream().anyMatch(worker -> host.wasLostSince(worker.node, settledMillis))

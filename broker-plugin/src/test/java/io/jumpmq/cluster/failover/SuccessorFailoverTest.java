@@ -111,6 +111,23 @@ class SuccessorFailoverTest extends FailoverScenario {
         next.awaitDeliveries(1);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"TRANSFER", "CRASH"})
+    void aConsumerOfHigherPriorityWaitsUntilTheActiveOneHasSettledAll(Change change) {
+        declareFor(change);
+        fill(4);
+        RecordingClient first = connect(THIRD).consume(Q, 2, false);
+        first.awaitDeliveries(2);
+        RecordingClient preferred = connect().join(Q, Map.of("x-priority", 1));
+
+        apply(change);
+        assertThat(preferred.deliveries).isEmpty();
+
+        first.ackAll();
+        preferred.awaitDeliveries(2);
+        assertThat(preferred.bodies()).isEqualTo(numbers(2, 4));
+    }
+
     @Test
     void aRequeueDuringTheFailoverIsNotOvertaken() {
         cluster.declareQuorum(Q, SINGLE_ACTIVE);
