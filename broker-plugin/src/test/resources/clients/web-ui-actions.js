@@ -2,7 +2,7 @@
 'use strict';
 const assert = require('assert');
 const path = require('path');
-const {shots, api, locate, declareRing, eventually, unfold, choose, press, openAt, play} = require('./web-ui-harness');
+const {shots, api, locate, declareRing, eventually, unfold, choose, press, amend, openAt, play} = require('./web-ui-harness');
 
 const SCREEN = {width: 1280, height: 720};
 
@@ -286,6 +286,22 @@ const scenarios = {
     await press(page, 'Drain the queue…');
     await agree(await question(page, /The queue has 3 messages/, 'drain'));
     await eventually(async () => assert.strictEqual((await api('GET', ['queues', '/', 'left'])).messages, 0));
+    await window.close();
+  },
+
+  async hang(browser) {
+    await declare('work', {'x-queue-type': 'elastic'});
+    const window = await openAt(browser, SCREEN, 'overview');
+    const {page} = window;
+    const banner = page.getByText('A consumer limits throughput.');
+    await page.getByLabel('Refresh').selectOption('off');
+    await amend(page, /work\/members$/, {warnings: ['It may acknowledge in batches.']});
+    await load(window, 'queues', '/', 'work');
+    await banner.waitFor();
+    await amend(page, /work\?/, {problem: 'hanging', problem_severity: 'warning'});
+    await page.getByLabel('Refresh').dispatchEvent('change');
+    await page.locator('.queue-summary').getByText('hanging').waitFor();
+    assert.strictEqual(await banner.count(), 0);
     await window.close();
   },
 

@@ -92,6 +92,11 @@ class WebUiActionsIT {
     }
 
     @Test
+    void aHangingConsumerGetsNoSecondAdviceAboutBatches() throws Exception {
+        play("hang");
+    }
+
+    @Test
     void noPageShowsOldValuesAsCurrentBesideAnError() throws Exception {
         declareStuckKeys();
         play("oldValues");

@@ -119,7 +119,9 @@ export class ElasticMembers {
             this.banner.replaceChildren();
             return null;
         }
-        patch(this.banner, skewWarning(this.#queue), this.#queue.warnings?.map(text => warning(text, "A consumer limits throughput.", text, helpFor(text))));
+        // A consumer that hangs looks like one that waits for a batch, and the advice on the hang covers both.
+        const warnings = queue.problem === "hanging" ? [] : this.#queue.warnings;
+        patch(this.banner, skewWarning(this.#queue), warnings?.map(text => warning(text, "A consumer limits throughput.", text, helpFor(text))));
         this.#shares.hidden = this.#queue.balance === "free";
         this.#linesCard.hidden = this.#queue.longest_lines.length === 0;
         this.#hotKeysCard.hidden = this.#queue.hot_keys.length === 0;
