@@ -81,7 +81,7 @@ public final class GuardedTimer implements AutoCloseable {
         return executor.isShutdown();
     }
 
-    /** As {@link #stop}, but it interrupts a running task. */
+    /** As {@link #stop}, but it interrupts a running task, whose resulting failure is not reported. */
     @Override
     public void close() {
         executor.shutdownNow();
@@ -103,7 +103,10 @@ public final class GuardedTimer implements AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            failed(e);
+            boolean isEndedByClose = executor.isShutdown() && Thread.currentThread().isInterrupted();
+            if (!isEndedByClose) {
+                failed(e);
+            }
         }
     }
 

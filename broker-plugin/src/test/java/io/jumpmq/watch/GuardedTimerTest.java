@@ -7,7 +7,10 @@ import io.jumpmq.testing.LogCheck;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -61,6 +64,26 @@ class GuardedTimerTest {
         assertThat(timer.awaitDueTasks(30_000)).isTrue();
 
         assertThatThrownBy(LogCheck::verify).hasMessageContainingAll("logged 2 errors", "an invariant", "a class");
+    }
+
+    @Test
+    void aTaskThatTheClosingInterruptsIsNotReported() throws InterruptedException {
+        List<Throwable> reported = new CopyOnWriteArrayList<>();
+        ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
+        CountDownLatch started = new CountDownLatch(1);
+        try (GuardedTimer closing = new GuardedTimer(executor, reported::add)) {
+            closing.runSoon(() -> {
+                started.countDown();
+                while (!Thread.currentThread().isInterrupted()) {
+                    LockSupport.park();
+                }
+                throw new IllegalStateException("interrupted");
+            });
+            assertThat(started.await(30, TimeUnit.SECONDS)).isTrue();
+        }
+
+        assertThat(executor.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(reported).isEmpty();
     }
 
     @Test
