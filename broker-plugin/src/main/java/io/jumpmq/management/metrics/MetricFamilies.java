@@ -9,6 +9,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,10 @@ final class MetricFamilies {
     private final Map<String, GaugeSnapshot.Builder> gauges = new LinkedHashMap<>();
     private final Map<String, CounterSnapshot.Builder> counters = new LinkedHashMap<>();
     private final List<MetricSnapshot> others = new ArrayList<>();
+
+    // Consecutive values mostly have the same labels, and the library validates and sorts them each time.
+    private String[] lastLabels = {};
+    private Labels lastParsed = Labels.EMPTY;
 
     /** Creates an empty collection whose metric names begin with this prefix. */
     MetricFamilies(String prefix) {
@@ -32,7 +37,7 @@ final class MetricFamilies {
                         unused -> GaugeSnapshot.builder().name(prefix + name).help(help))
                 .dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
                         .value(value.doubleValue())
-                        .labels(Labels.of(labels))
+                        .labels(parsed(labels))
                         .build());
     }
 
@@ -43,7 +48,7 @@ final class MetricFamilies {
                         unused -> CounterSnapshot.builder().name(prefix + name).help(help))
                 .dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
                         .value(value.doubleValue())
-                        .labels(Labels.of(labels))
+                        .labels(parsed(labels))
                         .build());
     }
 
@@ -53,7 +58,7 @@ final class MetricFamilies {
                 .name(prefix + name)
                 .help(help)
                 .dataPoint(InfoSnapshot.InfoDataPointSnapshot.builder()
-                        .labels(Labels.of(labels))
+                        .labels(parsed(labels))
                         .build())
                 .build());
     }
@@ -71,9 +76,17 @@ final class MetricFamilies {
                 .dataPoint(HistogramSnapshot.HistogramDataPointSnapshot.builder()
                         .classicHistogramBuckets(ClassicHistogramBuckets.of(bounds, counts))
                         .sum(sum)
-                        .labels(Labels.of(labels))
+                        .labels(parsed(labels))
                         .build())
                 .build());
+    }
+
+    private Labels parsed(String... labels) {
+        if (!Arrays.equals(labels, lastLabels)) {
+            lastParsed = Labels.of(labels);
+            lastLabels = labels.clone();
+        }
+        return lastParsed;
     }
 
     MetricSnapshots done() {

@@ -9,6 +9,7 @@ import io.jumpmq.management.node.ReplicaHealth;
 import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.session.ChannelInfo;
 import io.jumpmq.session.ConnectionInfo;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +21,9 @@ import java.util.function.Predicate;
  */
 final class ObjectMetrics {
     static final int MAX_OBJECTS = 50_000;
+
+    /** The library sorts each family by its labels, which costs little if they are in this order already. */
+    private static final Comparator<QueueRecord> BY_LABELS = Comparator.comparing(QueueRecord::name).thenComparing(QueueRecord::vhost);
 
     private final Node node;
     private final Statistics statistics;
@@ -40,6 +44,7 @@ final class ObjectMetrics {
                     .flatMap(vhost -> node.queues(vhost).stream())
                     .filter(queue -> names.test(queue.name()))
                     .limit(MAX_OBJECTS)
+                    .sorted(BY_LABELS)
                     .toList();
             queues.forEach(queue -> queue(families, queue, coarse, consumers, all));
             if (all) {
