@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -253,9 +254,21 @@ public final class Catalog {
     /** Returns all bindings of a virtual host as the changes that create them. Call it on the catalog's loop. */
     public List<Change.BindingAdded> bindings(VirtualHost vhost) {
         List<Change.BindingAdded> all = new ArrayList<>();
-        vhost.exchangesInOrder()
-                .forEach(exchange -> exchange.bindings.forEach(binding -> all.add(added(exchange, binding))));
+        vhost.exchangesInOrder().forEach(exchange -> all.addAll(bindingsFrom(exchange)));
         return all;
+    }
+
+    /** The bindings of one exchange. Call it on the catalog's loop. */
+    public static List<Change.BindingAdded> bindingsFrom(ExchangeRecord source) {
+        return source.bindings.stream().map(binding -> added(source, binding)).toList();
+    }
+
+    /** The bindings that lead to a queue or an exchange. Call it on the catalog's loop. */
+    public static List<Change.BindingAdded> bindingsTo(VirtualHost vhost, DestinationKind kind, String name) {
+        Stream<SourcedBinding> incoming = kind == DestinationKind.QUEUE
+                ? Stream.ofNullable(vhost.queue(name)).flatMap(queue -> queue.incoming.stream())
+                : Stream.ofNullable(vhost.exchange(name)).flatMap(exchange -> exchange.incoming.stream());
+        return incoming.map(one -> added(one.source(), one.binding())).toList();
     }
 
     private static Change.BindingAdded added(ExchangeRecord exchange, BindingRecord binding) {

@@ -140,10 +140,10 @@ class ManagementCostTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {ONE, "GET /api/vhosts", "GET /api/overview"})
+    @ValueSource(strings = {ONE, ONE + "/bindings", "GET /api/vhosts", "GET /api/overview"})
     void aRequestDoesNotGrowWithOtherQueues(String route) {
         assertThat(send(ONE, "q0", Map.of()).path("problem").asText()).isEqualTo("no_consumers");
-        Runnable request = () -> get(route, route.equals(ONE) ? "q0" : "", OutputStream.nullOutputStream());
+        Runnable request = () -> get(route, route.startsWith(ONE) ? "q0" : "", OutputStream.nullOutputStream());
         long few = allocatedBy(request);
 
         addQueues(MANY);
