@@ -103,7 +103,8 @@ public final class GuardedTimer implements AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            boolean isEndedByClose = executor.isShutdown() && Thread.currentThread().isInterrupted();
+            boolean isEndedByClose =
+                    executor.isShutdown() && Thread.currentThread().isInterrupted();
             if (!isEndedByClose) {
                 failed(e);
             }

@@ -179,6 +179,14 @@ class LauncherOptionsTest {
     }
 
     @Test
+    void pausesDoNotDoubleTheHeapOfALargeMachine() throws Exception {
+        measureWithRealJava();
+
+        assertThat(javaArguments("server", "JAVA_TOOL_OPTIONS", "-Xmx8g"))
+                .containsSubsequence("-XX:+UnlockExperimentalVMOptions", "-XX:G1ExpandByPercentOfAvailable=0");
+    }
+
+    @Test
     void anOptionMayBeQuoted() throws Exception {
         assertThat(javaArguments("server", "JAVA_TOOL_OPTIONS", "'-XX:+UseG1GC'"))
                 .doesNotContain(SERIAL);

@@ -23,7 +23,8 @@ final class ObjectMetrics {
     static final int MAX_OBJECTS = 50_000;
 
     /** The library sorts each family by its labels, which costs little if they are in this order already. */
-    private static final Comparator<QueueRecord> BY_LABELS = Comparator.comparing(QueueRecord::name).thenComparing(QueueRecord::vhost);
+    private static final Comparator<QueueRecord> BY_LABELS =
+            Comparator.comparing(QueueRecord::name).thenComparing(QueueRecord::vhost);
 
     private final Node node;
     private final Statistics statistics;

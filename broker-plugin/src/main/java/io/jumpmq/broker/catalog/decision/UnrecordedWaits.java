@@ -69,6 +69,7 @@ public final class UnrecordedWaits {
     }
 
     private static Change loss(String vhost, String exchange, long ringEpoch, long queueId, String queue) {
-        return new Change.OrderLost(vhost, exchange, new LostOrder(ringEpoch, queueId, queue, LostOrder.Cause.LIMIT, 0));
+        return new Change.OrderLost(
+                vhost, exchange, new LostOrder(ringEpoch, queueId, queue, LostOrder.Cause.LIMIT, 0));
     }
 }
