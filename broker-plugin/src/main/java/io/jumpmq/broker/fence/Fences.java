@@ -11,11 +11,17 @@ public final class Fences {
     private final Supplier<RouteFence> factory;
     private final Map<String, RouteFence> byExchange = new HashMap<>(2);
 
+    private final RecentRoutes routes = new RecentRoutes();
+
     /** When there are this many fences, those without messages are dropped. */
     private int sweepAt = MAX_IDLE;
 
     public Fences(Supplier<RouteFence> factory) {
         this.factory = factory;
+    }
+
+    public RecentRoutes routes() {
+        return routes;
     }
 
     /** Whether the fence for this exchange has no unanswered messages, or does not exist. */

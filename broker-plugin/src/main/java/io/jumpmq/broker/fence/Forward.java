@@ -16,7 +16,7 @@ import java.util.function.Function;
  * and sent several times.
  */
 final class Forward implements Publication.Settlement {
-    private static final Publication[] NOT_SENT = {};
+    private static final Publication[] NO_COPIES = {};
 
     private final RouteFence fence;
     private final Publication publication;
@@ -27,9 +27,10 @@ final class Forward implements Publication.Settlement {
     /** The targets that have given their final answer in an earlier attempt, and must not get the message again. */
     private List<Target> answered = List.of();
 
-    // The target queues of the current attempt, and the publication that was sent to each.
+    // The target queues of the current attempt, and the publication that was sent to each. A first attempt with one
+    // target sends the publisher's own publication, and has no copies.
     private Target[] targets = Route.NO_TARGETS;
-    private Publication[] sent = NOT_SENT;
+    private Publication[] copies = NO_COPIES;
 
     /** The current targets that have refused the message's route or are deleted. The next route replaces them. */
     private List<Target> lacking = List.of();
@@ -67,30 +68,36 @@ final class Forward implements Publication.Settlement {
     }
 
     /**
-     * Sends the message to these targets.
+     * Sends the message to these targets, of which there is at least one.
      *
-     * @param version the catalog version by which it was routed. Each target gets a copy with that target's own epoch
+     * @param routedAt see {@link RouteVersion#routedAt}
      */
-    void sendTo(Target[] newTargets, RouteVersion version, Loop loop) {
+    void sendTo(Target[] newTargets, long routedAt, Loop loop) {
+        boolean isFirstAttempt = targets.length == 0;
         targets = newTargets;
         open = targets.length;
-        sent = new Publication[open];
-        for (int i = 0; i < sent.length; i++) {
-            sent[i] = new Publication(message(), i, publication.unconfirmed(), publication.source(), 1, loop, this);
-            sent[i].routedBy(new RouteVersion(targets[i].epoch(), version.routedAt(), version.round()));
+        if (isFirstAttempt && open == 1) {
+            publication.divertTo(this);
+            targets[0].queue().publish(loop, publication.routedBy(fence.versionOf(targets[0], routedAt)));
+            return;
+        }
+        copies = new Publication[open];
+        for (int i = 0; i < copies.length; i++) {
+            copies[i] = new Publication(message(), i, publication.unconfirmed(), publication.source(), 1, loop, this);
+            copies[i].routedBy(fence.versionOf(targets[i], routedAt));
             if (publication.isResent()) {
-                sent[i].markResent();
+                copies[i].markResent();
             }
-            targets[i].queue().publish(loop, sent[i]);
+            targets[i].queue().publish(loop, copies[i]);
         }
     }
 
     /**
-     * Marks the copies in flight so that a queue refuses them if they are resent, because an earlier message of this
+     * Marks the publications in flight so that a queue refuses them if they are resent, because an earlier message of this
      * fence was refused. See {@link RouteVersion#STALE}.
      */
     void markStale() {
-        for (Publication attempt : sent) {
+        for (Publication attempt : copies.length == 0 ? new Publication[] {publication} : copies) {
             RouteVersion stamp = attempt.route();
             if (stamp.round() != RouteVersion.NO_ROUND) {
                 attempt.routedBy(stamp.asStale());
@@ -102,7 +109,7 @@ final class Forward implements Publication.Settlement {
     public void settled(Publication attempt, PublishOutcome outcome) {
         if (outcome == PublishOutcome.STALE || outcome == PublishOutcome.DELETED) {
             lacking = lacking.isEmpty() ? new ArrayList<>() : lacking;
-            lacking.add(targets[(int) attempt.sequenceNumber()]);
+            lacking.add(targets[copies.length == 0 ? 0 : (int) attempt.sequenceNumber()]);
             if (attempt.isResent()) {
                 publication.markResent();
             }
@@ -139,7 +146,8 @@ final class Forward implements Publication.Settlement {
      * confirmed.
      */
     void finish() {
-        boolean hasLostItsQueues = worst == PublishOutcome.UNROUTABLE && (sent.length > 0 || publication.hasQueues());
+        boolean hasLostItsQueues =
+                worst == PublishOutcome.UNROUTABLE && (targets.length > 0 || publication.hasQueues());
         publication.settle(hasLostItsQueues ? PublishOutcome.DELETED : worst, isInSomeQueue);
     }
 }

@@ -62,6 +62,7 @@ public final class RouteFence {
     private long version = RouteSource.CHANGING;
 
     private long round;
+    private RouteVersion lastSent = RouteVersion.NONE;
     private boolean isCatchingUp;
     private boolean awaitsChange;
 
@@ -126,10 +127,16 @@ public final class RouteFence {
         } else if (targets.length == 0) {
             finish(forward);
         } else {
-            RouteVersion stamp =
-                    new RouteVersion(RouteVersion.CURRENT, isCurrent ? RouteVersion.CURRENT : index, round);
-            forward.sendTo(targets, stamp, loop);
+            forward.sendTo(targets, isCurrent ? RouteVersion.CURRENT : index, loop);
         }
+    }
+
+    /** The version for a message that is sent to a target now. Most messages share it with the one before. */
+    RouteVersion versionOf(Target target, long routedAt) {
+        if (lastSent.epoch() != target.epoch() || lastSent.routedAt() != routedAt || lastSent.round() != round) {
+            lastSent = new RouteVersion(target.epoch(), routedAt, round);
+        }
+        return lastSent;
     }
 
     /** Called when all queues of a message have given their final answer. */

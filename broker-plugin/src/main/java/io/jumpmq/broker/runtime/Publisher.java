@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.DeadEnd;
 import io.jumpmq.broker.exchange.RouteBuffer;
 import io.jumpmq.broker.fence.Fences;
+import io.jumpmq.broker.fence.RecentRoutes;
 import io.jumpmq.broker.fence.Route;
 import io.jumpmq.broker.fence.RouteFence;
 import io.jumpmq.broker.fence.RouteSource;
@@ -121,13 +122,15 @@ public final class Publisher {
             return lastQueues;
         }
         find(exchange, message, routing);
-        QueuePort[] queues = found(routing);
+        note(routing);
+        RecentRoutes.Found fenced = fences == null ? null : fences.routes().of(version, routing);
+        QueuePort[] queues = fenced == null ? portsOf(routing) : fenced.queues();
         lastExchange = exchange;
         lastVersion = version;
         lastKey = routing.mayRepeat() ? message.routingKey() : null;
         lastQueues = queues;
         lastHasDeadEnd = routing.hasDeadEnd();
-        lastRoute = fences == null ? null : Route.of(version, routing);
+        lastRoute = fenced == null ? null : fenced.route();
         return queues;
     }
 
@@ -158,12 +161,20 @@ public final class Publisher {
     }
 
     private QueuePort[] found(Routing routing) {
+        note(routing);
+        return portsOf(routing);
+    }
+
+    private void note(Routing routing) {
         loop.countWork(routing.steps());
         if (routing.isOrdered() && fences == null) {
             fences = newFences();
         }
-        QueuePort[] queues = new QueuePort[routing.queues().size()];
         hasMetDeadEnd |= routing.hasDeadEnd();
+    }
+
+    private static QueuePort[] portsOf(Routing routing) {
+        QueuePort[] queues = new QueuePort[routing.queues().size()];
         for (int i = 0; i < queues.length; i++) {
             queues[i] = routing.queues().get(i).port();
         }

@@ -31,6 +31,10 @@ public final class Publication {
     private final PublishSource source;
     private final Loop publisherLoop;
     private final Settlement settlement;
+
+    /** Receives the answers first; see {@link #divertTo}. */
+    private Settlement receiver;
+
     private RouteVersion route = RouteVersion.NONE;
     private boolean isResent;
     private int open;
@@ -73,6 +77,7 @@ public final class Publication {
         this.open = queues;
         this.publisherLoop = publisherLoop;
         this.settlement = settlement;
+        this.receiver = settlement;
     }
 
     public Message message() {
@@ -159,6 +164,15 @@ public final class Publication {
         }
     }
 
+    /**
+     * Prepares to send it to one queue, whose answer goes to another receiver. That must later {@linkplain #settle settle} the
+     * publication. Call it on the publisher's loop, at most once.
+     */
+    public void divertTo(Settlement other) {
+        receiver = other;
+        open = 1;
+    }
+
     /** Settles the publication at once, without waiting for answers from queues. Call it on the publisher's loop. */
     public void settle(PublishOutcome outcome, boolean isTaken) {
         isInSomeQueue = isTaken;
@@ -171,7 +185,7 @@ public final class Publication {
             worst = outcome;
         }
         if (--open == 0) {
-            settlement.settled(this, worst);
+            receiver.settled(this, worst);
         }
     }
 }
