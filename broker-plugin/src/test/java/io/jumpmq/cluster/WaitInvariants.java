@@ -67,7 +67,8 @@ import java.util.stream.Stream;
  * finished that delivery. A leader that inherits a back-off knows the ages of that tenant's messages, which count from its end.
  * Without tenants, it knows the ages of all messages.
  *
- * <p>Both checks of the verdict begin only after the queue's {@code x-expected-wait} and a review.
+ * <p>Both checks of the verdict begin only after the queue's {@code x-expected-wait} and a review. A moved key's messages
+ * count from the end of their wait for its old queue. During that wait, the API replaces {@code keeps_up} with {@code ring_wait}.
  */
 final class WaitInvariants {
     static final String LEAVES = "checks that a healthy key leaves";
@@ -154,6 +155,7 @@ final class WaitInvariants {
             }
         }
         if (leaders == 1) {
+            led.noteRingWaits();
             led.checkLeaving(passedMillis);
             led.checkVerdict();
         } else {
@@ -186,6 +188,15 @@ final class WaitInvariants {
             this.settings = Objects.requireNonNull(queue.settings().elastic());
             this.consumers = clients.consumersOf(queue.name()).toList();
             this.unsettled = consumers.stream().flatMap(WorkClient::unsettled).toList();
+        }
+
+        void noteRingWaits() {
+            if (isAwaiting()) {
+                Predicate<Job> awaits = awaitsRing();
+                waiting.waitingKeys.stream()
+                        .filter(key -> awaits.test(key.oldest()))
+                        .forEach(key -> key.awaitedMillis = nowMillis);
+            }
         }
 
         void checkLeaving(long passedMillis) {
@@ -349,7 +360,12 @@ final class WaitInvariants {
             if (settings.tenants() == null && !backedOff.isEmpty()) {
                 return;
             }
+            long awaited = waiting.waitingKeys.stream()
+                    .filter(key -> key.awaitedMillis >= term.sinceMillis)
+                    .mapToLong(key -> key.ready.size())
+                    .sum();
             long withKnownAge = counters.published()
+                    + awaited
                     + backedOff.stream().mapToLong(jobs::publishesOf).sum();
             boolean hasInherited = figures.ready() - stuck.parkedMessages() > withKnownAge
                     && waiting.waitingKeys.stream()

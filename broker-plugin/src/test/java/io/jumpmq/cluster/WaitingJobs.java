@@ -47,6 +47,9 @@ final class WaitingJobs {
         /** The end of the delay that a worker has last asked for. */
         long delayedUntilMillis;
 
+        /** When it last may have waited for its old queue on the ring. */
+        long awaitedMillis = Long.MIN_VALUE;
+
         /** For how long a consumer has had room for it without getting it. */
         long neglectedMillis;
 
@@ -56,9 +59,9 @@ final class WaitingJobs {
             return ready.keySet().iterator().next();
         }
 
-        /** Since when its oldest job has waited although no worker has asked for that. */
+        /** Since when its oldest job has waited although neither a worker nor a change of the ring has caused that. */
         long sinceMillis() {
-            return Math.max(ready.get(oldest()), delayedUntilMillis);
+            return Math.max(ready.get(oldest()), Math.max(delayedUntilMillis, awaitedMillis));
         }
     }
 
