@@ -63,9 +63,8 @@ public final class Gate {
     /** The lowest of the next three positions. */
     private long position = Backlog.NO_GATE;
 
-    // The barriers of the oldest wait, of the oldest change that this node does not know, and of the oldest wait for
-    // whose
-    // keys there was no memory.
+    // The barriers of the oldest wait, of the oldest change that this node does not know, and of the oldest wait
+    // for whose keys there was no memory.
     private long waitsFrom = Backlog.NO_GATE;
     private long unknownFrom = Backlog.NO_GATE;
     private long overflowFrom = Backlog.NO_GATE;

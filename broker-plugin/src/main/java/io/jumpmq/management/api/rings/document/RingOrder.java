@@ -21,7 +21,7 @@ public record RingOrder(
         List<String> fullQueues,
         List<OrderLoss> lostOrder) {
     /**
-     * The {@code queues} hold their newer messages until the queue {@code waitsFor} has settled its older ones.
+     * The {@code queues} hold the moved keys' newer messages until the queue {@code waitsFor} has settled their older ones.
      *
      * @param messages null if that queue is unreachable
      * @param chained whether that queue itself waits for an earlier change
