@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** The exchanges, queues and bindings of an {@link OrdinaryApplication}. All their names begin with its prefix. */
 final class ApplicationObjects {
     static final int SHARDS = 2;
+    static final int WEIGHT = 100;
 
     private static final String SIDE = "-side";
     private static final int DEVICES = 100;
@@ -53,7 +54,11 @@ final class ApplicationObjects {
         /** The operator sets the argument once a row offers that. */
         WHEN_ADVISED,
         /** The operator does not know how long the messages wait, and so follows the rest of each row's advice. */
-        NEVER
+        NEVER;
+
+        boolean isFromTheStart() {
+            return this != WHEN_ADVISED && this != NEVER;
+        }
     }
 
     final String prefix;
@@ -168,6 +173,7 @@ final class ApplicationObjects {
     /** What the worker of a queue declares besides. */
     List<Method> ofWorker(String queue) {
         Map<String, Object> arguments = new HashMap<>(stated(queue));
+        arguments.putAll(row.arguments);
         arguments.put("x-queue-type", queues.type);
         // The setting gives it to the ring's own queues. The work queue behind a wait queue is not one of them.
         boolean isGiven = spread == SharedRing.Setting.POLICY && row.topology != Topology.WAIT_QUEUES;
@@ -187,16 +193,22 @@ final class ApplicationObjects {
                 methods.add(sideQueue(side, isCopy ? Map.of("x-max-length", 20) : delayBefore(subscriberQueue())));
                 methods.add(bind(side, queue, ""));
             }
-            methods.add(new Method.ExchangeBind(queue, distributor(), "100", false, FieldTable.EMPTY));
         } else if (row.topology == Topology.WAIT_QUEUES) {
             Map<String, Object> waits = new HashMap<>(delayBefore(queue));
             waits.putAll(stated(side));
             methods.add(sideQueue(side, waits));
-            methods.add(bind(side, distributor(), "100"));
-        } else {
-            methods.add(bind(queue, distributor(), "100"));
         }
+        methods.add(bindingOf(queue, WEIGHT));
         return methods;
+    }
+
+    /** Binds a work queue, or the exchange or the wait queue before it, to the distributor. */
+    Method bindingOf(String queue, int weight) {
+        String key = Integer.toString(weight);
+        if (row.topology.hasFanouts()) {
+            return new Method.ExchangeBind(queue, distributor(), key, false, FieldTable.EMPTY);
+        }
+        return bind(row.topology == Topology.WAIT_QUEUES ? queue + SIDE : queue, distributor(), key);
     }
 
     /** What the devices have declared, once. */

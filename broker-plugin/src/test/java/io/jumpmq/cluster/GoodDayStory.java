@@ -29,13 +29,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs {@linkplain OrdinaryApplication ordinary applications} for hours without a fault. Meanwhile their workers are
- * deployed and scaled, and nodes restart. Three invariants hold:
+ * deployed and scaled, the weights of their rings change, and nodes restart. These invariants hold:
  *
  * <ul>
  * <li>No row fails {@code jumpmq problems}, once the application has stated how long its messages wait.
  * <li>No worker that acknowledges promptly is called {@code hanging}, also where the application has stated nothing.
  * <li>No two workers hold deliveries of a queue whose consumers are spread, whatever its declaration says.
- * <li>No key of a ring moves, and the broker refuses nothing.
+ * <li>No key of a ring moves unless its weights change, and the broker refuses nothing and blocks no publisher.
+ * <li>The {@linkplain GoodDayWaits waits} after such a change delay only the moved keys, and only briefly.
  * <li>An {@linkplain GoodDayOperator operator} who follows every row's advice to its end loses no confirmed message, also where
  *     the application has stated nothing.
  * </ul>
@@ -61,11 +62,17 @@ final class GoodDayStory extends Story {
     private enum Event {
         DEPLOY_ONE_BY_ONE,
         SCALE,
+        CHANGE_RINGS,
         RESTART_NODE,
         DEPLOY_ALL_AT_ONCE
     }
 
+    private interface Day {
+        void pass(GoodDayStory story) throws IOException;
+    }
+
     private final long seed;
+    private final Day day;
     private final Dice dice = new Dice(random);
 
     /** For the choices about {@code spread-consumers}, so that those do not decide which applications a seed runs. */
@@ -82,8 +89,18 @@ final class GoodDayStory extends Story {
     private @Nullable SharedRing shared;
 
     GoodDayStory(long seed) {
+        this(seed, GoodDayStory::passOrdinaryDay);
+    }
+
+    /** A short day of the applications {@link OrdinaryApplication#ON_CHANGING_RINGS}, on which only their rings change. */
+    static GoodDayStory ofRingChanges(long seed) {
+        return new GoodDayStory(seed, GoodDayStory::passDayOfRingChanges);
+    }
+
+    private GoodDayStory(long seed, Day day) {
         super(seed);
         this.seed = seed;
+        this.day = day;
         this.spreadDice = new Dice(new SplittableRandom(~seed));
         this.spreadLimits = spreadDice.oneIn(3) ? SpreadLimits.DEFAULT : SharedRing.drawLimits(spreadDice, 1_000);
     }
@@ -94,19 +111,7 @@ final class GoodDayStory extends Story {
                 new GoodDayNodes(random.split(), seed % 2 == 0, Capacities.DEFAULT.with(spreadLimits))) {
             nodes = started;
             operator = new GoodDayOperator(nodes, applications, dice, counts, this::note);
-            List<OrdinaryApplication> table = OrdinaryApplication.TABLE;
-            for (int i = 0; i < ROWS_PER_SEED; i++) {
-                install(table.get(Math.floorMod((seed - 1) / 2 * ROWS_PER_SEED + i, table.size())));
-            }
-            shareRing();
-            List<Event> events = new ArrayList<>();
-            while (nodes.nowMillis() < (nodes.size() == 1 ? DAY_MILLIS : CLUSTER_DAY_MILLIS)) {
-                watch(dice.between(2, 15) * 60, true);
-                if (events.isEmpty()) {
-                    events.addAll(List.of(Event.values()));
-                }
-                happen(events.remove(dice.below(events.size())));
-            }
+            day.pass(this);
             endDay();
             List<String> violations = applications.stream()
                     .flatMap(application -> application.violations().stream())
@@ -114,6 +119,32 @@ final class GoodDayStory extends Story {
             assertThat(violations)
                     .withFailMessage(() -> String.join("\n", violations))
                     .isEmpty();
+        }
+    }
+
+    private void passOrdinaryDay() throws IOException {
+        List<OrdinaryApplication> table = OrdinaryApplication.TABLE;
+        for (int i = 0; i < ROWS_PER_SEED; i++) {
+            install(table.get(Math.floorMod((seed - 1) / 2 * ROWS_PER_SEED + i, table.size())));
+        }
+        shareRing();
+        List<Event> events = new ArrayList<>();
+        while (nodes.nowMillis() < (nodes.size() == 1 ? DAY_MILLIS : CLUSTER_DAY_MILLIS)) {
+            watch(dice.between(2, 15) * 60, true);
+            if (events.isEmpty()) {
+                events.addAll(List.of(Event.values()));
+            }
+            happen(events.remove(dice.below(events.size())));
+        }
+    }
+
+    private void passDayOfRingChanges() throws IOException {
+        OrdinaryApplication.ON_CHANGING_RINGS.forEach(this::install);
+        // A queue with a small limit needs its worker before its first message.
+        applications.forEach(application -> application.publishFrom(nodes.nowMillis() + 20_000));
+        for (int round = 0; round < 2; round++) {
+            watch(dice.between(30, 70), true);
+            happen(Event.CHANGE_RINGS);
         }
     }
 
@@ -132,13 +163,18 @@ final class GoodDayStory extends Story {
         Statement statement = dice.pick(Stream.of(Statement.values())
                 .filter(how -> how != Statement.CONSUMER_TIMEOUT || timeoutCounts)
                 .filter(how -> how == Statement.NEVER || !row.statesNothing)
+                .filter(how -> how.isFromTheStart() || !row.asksForNoOrder)
                 .toList());
-        boolean spreads = queues.isPlainRing() && row.pollMillis == 0 && spreadDice.oneIn(2) && row.canServeAllQueues();
+        boolean spreads = queues.isPlainRing()
+                && !row.asksForNoOrder
+                && row.pollMillis == 0
+                && spreadDice.oneIn(2)
+                && row.canServeAllQueues();
         SharedRing.Setting drawn = spreads ? spreadDice.pick(List.of(SharedRing.Setting.values())) : null;
         SharedRing.Setting spread = row.spreadsByPolicy ? SharedRing.Setting.POLICY : drawn;
         ApplicationObjects objects =
                 new ApplicationObjects("app" + applications.size() + ".", row, queues, statement, spread);
-        RunningApplication application = new RunningApplication(row, objects, nodes, dice);
+        RunningApplication application = new RunningApplication(row, objects, nodes, dice, counts);
         applications.add(application);
         counts.add(row.name + (nodes.size() == 1 ? ", on one node" : ", on a cluster"));
         counts.add(queues.name());
@@ -278,8 +314,18 @@ final class GoodDayStory extends Story {
             case DEPLOY_ONE_BY_ONE -> applications.forEach(RunningApplication::deployOneByOne);
             case DEPLOY_ALL_AT_ONCE -> applications.forEach(RunningApplication::deployAllAtOnce);
             case SCALE -> applications.forEach(RunningApplication::scale);
+            case CHANGE_RINGS -> changeRings();
             case RESTART_NODE -> restart(dice.below(nodes.size()));
         }
+    }
+
+    /** Moves a sixth of each ring's keys to its first queue, and then back. */
+    private void changeRings() {
+        for (int weight : List.of(2 * ApplicationObjects.WEIGHT, ApplicationObjects.WEIGHT)) {
+            applications.forEach(application -> application.changeWeight(weight));
+            watch(dice.between(60, 150), true);
+        }
+        applications.forEach(RunningApplication::endChanges);
     }
 
     /** The operator does not read the list meanwhile, because it rightly says that a node is down. */

@@ -35,6 +35,23 @@ class GoodDayStoryTest {
         Seeds.from(11, 16).run(GoodDayStory::new, GoodDayStoryTest::assertCoverage);
     }
 
+    @Test
+    @Tag("story")
+    void theWaitsOfARingHarmNoApplicationThatHasAskedForNothing() {
+        Seeds.from(1, 2).run(GoodDayStory::ofRingChanges, counts -> {
+            for (OrdinaryApplication row : OrdinaryApplication.ON_CHANGING_RINGS) {
+                long seconds = counts.of(GoodDayWaits.secondsOfWaitsOf(row));
+                if (row.pollMillis == 0) {
+                    assertThat(seconds).as(row.name).isGreaterThan(10);
+                } else {
+                    // A queue that has never had a consumer ends each wait as soon as it learns of the change.
+                    assertThat(seconds).as(row.name).isBetween(1L, 20L);
+                }
+            }
+            assertThat(counts.of(GoodDayWaits.STAYING_KEYS)).isPositive();
+        });
+    }
+
     private static void assertCoverage(EventCounts counts) {
         Stream<String> rows = OrdinaryApplication.TABLE.stream()
                 .flatMap(row -> Stream.of(row.name + ", on one node", row.name + ", on a cluster"));
@@ -50,6 +67,10 @@ class GoodDayStoryTest {
                         "cut links",
                         "applications that spread their consumers",
                         SpreadInvariants.HAND_OVERS,
+                        SpreadInvariants.CLEAN_STOPS,
+                        SharedRingCaches.RETURNS,
+                        SharedRingCaches.MOVES,
+                        SharedRingReceivers.TAKEOVERS,
                         SpreadInvariants.EVEN,
                         SpreadInvariants.RECYCLED,
                         SpreadInvariants.BACKLOGS,

@@ -6,7 +6,9 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The table of healthy applications that {@link GoodDayStory} draws. To add one, add a row to {@link #TABLE}.
@@ -81,6 +83,19 @@ final class OrdinaryApplication {
                     .provisionedBy(Provisioning.FILE_UNLESS_UNCHANGED),
             row("imports its file after each start", ofMinutes(3)).provisionedBy(Provisioning.IMPORT_AFTER_EACH_START));
 
+    /** Applications that ask for no order. They state their expected wait, and have enough traffic for long ring waits. */
+    static final List<OrdinaryApplication> ON_CHANGING_RINGS = List.of(
+            busy("acknowledges in batches").acknowledgesEvery(50),
+            busy("holds countdowns").holdsEvery(10, ofSeconds(150)),
+            busy("polls").pollsEvery(ofMinutes(1)),
+            busy("makes steady progress with long jobs").jobs(ofSeconds(50)).handlers(100),
+            busy("has a short TTL").acknowledgesEvery(50).declares("x-message-ttl", 5_000),
+            busy("drops its head").acknowledgesEvery(50).declares("x-max-length", 2),
+            busy("rejects publishes when it is full")
+                    .acknowledgesEvery(50)
+                    .declares("x-max-length", 2)
+                    .declares("x-overflow", "reject-publish"));
+
     /** What surrounds the work queues. {@link ApplicationObjects} declares it. */
     enum Topology {
         /** The publisher's exchange is the ring, or a fanout before the only queue. */
@@ -118,6 +133,9 @@ final class OrdinaryApplication {
     final String name;
     final long expectedWaitMillis;
 
+    /** Further arguments of its work queues. */
+    final Map<String, Object> arguments = new HashMap<>();
+
     // Each worker gets a burst of this many messages in each interval.
     int burst = 1;
     long intervalMillis = ofSeconds(10).toMillis();
@@ -145,6 +163,7 @@ final class OrdinaryApplication {
     boolean subscribesToAllQueues;
     boolean statesNothing;
     boolean spreadsByPolicy;
+    boolean asksForNoOrder;
     Topology topology = Topology.SIMPLE;
     Provisioning provisioning = Provisioning.CLIENTS;
 
@@ -157,12 +176,18 @@ final class OrdinaryApplication {
         return new OrdinaryApplication(name, expectedWait);
     }
 
+    private static OrdinaryApplication busy(String name) {
+        OrdinaryApplication row = row(name, ofMinutes(10)).prefetch(100).getsMessages(1, ofSeconds(1));
+        row.asksForNoOrder = true;
+        return row;
+    }
+
     boolean needsRing() {
         return subscribesToAllQueues || topology.hasFanouts() || topology == Topology.RING_THAT_IS_NOT_DURABLE;
     }
 
     boolean needsPlainRing() {
-        return statesNothing || spreadsByPolicy;
+        return statesNothing || spreadsByPolicy || asksForNoOrder;
     }
 
     /** Whether one worker finishes a job of each of a ring's queues within the default consumer timeout. */
@@ -246,6 +271,11 @@ final class OrdinaryApplication {
 
     private OrdinaryApplication spreadsByPolicy() {
         spreadsByPolicy = true;
+        return this;
+    }
+
+    private OrdinaryApplication declares(String argument, Object value) {
+        arguments.put(argument, value);
         return this;
     }
 

@@ -29,7 +29,9 @@ final class OrdinaryPublisher extends OrdinaryClient {
     @Override
     void work(long nowMillis) {
         for (String key : application.dueKeys(nowMillis)) {
-            publish(application.objects.entrance(), key, unconfirmed.next(name));
+            String message = unconfirmed.next(name);
+            application.publishing(key, message);
+            publish(application.objects.entrance(), key, message);
         }
         if (nowMillis < sideMessageMillis) {
             return;

@@ -34,6 +34,7 @@ final class OrdinaryWorker extends OrdinaryClient {
             this.queue = queue;
             this.key = key;
             this.message = message;
+            application.waits.delivered(message);
         }
 
         boolean isOneIn(int times) {
@@ -80,6 +81,14 @@ final class OrdinaryWorker extends OrdinaryClient {
         return Stream.of(batch, running, countingDown, buffer).flatMap(Collection::stream);
     }
 
+    /** Whether it has subscribed to a queue, and takes another message. */
+    boolean hasRoomIn(String queue) {
+        return state == State.WORKING
+                && subscriptions > 0
+                && queues.contains(queue)
+                && (row.prefetch == 0 || held().count() < row.prefetch);
+    }
+
     @Override
     void work(long nowMillis) {
         finishDue(countingDown, nowMillis);
@@ -111,6 +120,9 @@ final class OrdinaryWorker extends OrdinaryClient {
     }
 
     private void store(Held held) {
+        if (!held.isOneIn(row.countdownOneIn)) {
+            application.waits.progressed(held.queue);
+        }
         if (row.topology == Topology.DEAD_LETTER_QUEUE && held.isOneIn(INVALID_ONE_IN)) {
             send(new Method.BasicReject(held.tag, false));
         } else {

@@ -7,6 +7,7 @@ import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.cluster.OrdinaryApplication.Provisioning;
 import io.jumpmq.cluster.OrdinaryApplication.Topology;
+import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.simulation.SimulatedNode;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +43,8 @@ final class RunningApplication {
     final OrdinaryApplication row;
     final ApplicationObjects objects;
 
+    final GoodDayWaits waits;
+
     /** Whether its queues have been told how long messages wait. */
     boolean hasStated;
 
@@ -55,6 +58,10 @@ final class RunningApplication {
     private long publishMillis;
     private boolean isSuspended;
     private boolean isEnding;
+    private boolean isRingChanging;
+
+    /** The unfinished messages that were published while the ring was changing. */
+    private final Set<String> mayHaveWaited = new HashSet<>();
 
     // The ledger.
     private final Map<String, Long> confirmedMillis = new HashMap<>();
@@ -63,11 +70,13 @@ final class RunningApplication {
     /** The first example of each kind of violation. */
     private final Map<String, String> violations = new LinkedHashMap<>();
 
-    RunningApplication(OrdinaryApplication row, ApplicationObjects objects, GoodDayNodes nodes, Dice dice) {
+    RunningApplication(
+            OrdinaryApplication row, ApplicationObjects objects, GoodDayNodes nodes, Dice dice, EventCounts counts) {
         this.row = row;
         this.objects = objects;
         this.nodes = nodes;
         this.dice = dice;
+        this.waits = new GoodDayWaits(this, nodes, counts);
         List<String> queues = objects.workQueues();
         for (int i = 0; i < WORKERS; i++) {
             places.add(new Place(objects.areQueuesShared() ? queues : List.of(queues.get(i % queues.size()))));
@@ -134,6 +143,9 @@ final class RunningApplication {
             publisher = new OrdinaryPublisher(this, declarationsOfClient(List.of()));
         }
         publisher.step(nowMillis);
+        if (isRingChanging) {
+            waits.check();
+        }
         places.forEach(place -> supervise(place, nowMillis));
         if (objects.spread != null) {
             checkOneWorkerForEachQueue();
@@ -165,6 +177,10 @@ final class RunningApplication {
         if (place.worker != null) {
             place.worker.stop();
         }
+    }
+
+    void publishFrom(long millis) {
+        publishMillis = millis;
     }
 
     /** The keys of the messages that the publisher must send now. */
@@ -203,6 +219,23 @@ final class RunningApplication {
         }
     }
 
+    /** Gives the ring's first destination another weight, as a worker does that is deployed with another setting. */
+    void changeWeight(int weight) {
+        if (publisher != null && objects.hasRing()) {
+            isRingChanging = true;
+            publisher.send(objects.bindingOf(objects.workQueues().get(0), weight));
+        }
+    }
+
+    /** Takes the ring as it is now for the one that must stay. */
+    void endChanges() {
+        if (isRingChanging) {
+            isRingChanging = false;
+            digest = Rings.digest(ringOn(nodes.node(0)).state());
+            waits.clear();
+        }
+    }
+
     /** Ends the connections to a node that is about to stop. Unless its queues are elsewhere too, it waits for that node. */
     void leave(SimulatedNode node) {
         isSuspended = nodes.size() == 1 || !objects.isReplicated();
@@ -222,6 +255,13 @@ final class RunningApplication {
 
     // The ledger and the checks.
 
+    void publishing(String key, String message) {
+        if (isRingChanging) {
+            waits.published(key, message);
+            mayHaveWaited.add(message);
+        }
+    }
+
     void confirmed(String message) {
         if (!done.contains(message)) {
             confirmedMillis.put(message, nodes.nowMillis());
@@ -232,7 +272,9 @@ final class RunningApplication {
     void stored(String message) {
         done.add(message);
         Long sinceMillis = confirmedMillis.remove(message);
-        if (sinceMillis != null && isLeftAlone() && nodes.nowMillis() - sinceMillis > row.expectedWaitMillis) {
+        // A moved key may spend the expected time in its old queue, and then in its new one.
+        long limitMillis = (mayHaveWaited.remove(message) ? 2 : 1) * row.expectedWaitMillis;
+        if (sinceMillis != null && isLeftAlone() && nodes.nowMillis() - sinceMillis > limitMillis) {
             violated("the table understates the wait", message + " took " + (nodes.nowMillis() - sinceMillis) + " ms");
         }
     }
@@ -268,7 +310,7 @@ final class RunningApplication {
         for (SimulatedNode node : objects.hasRing() ? nodes.running() : List.<SimulatedNode>of()) {
             if (node.vhost().exchange(objects.distributor()) == null) {
                 violated("keys have moved", "the ring is gone");
-            } else if (Rings.digest(ringOn(node).state()) != digest) {
+            } else if (!isRingChanging && Rings.digest(ringOn(node).state()) != digest) {
                 violated("keys have moved", "the ring is now " + ringOn(node).state());
             }
         }
