@@ -167,7 +167,7 @@ class Amqp10MessagesTest {
                 client.connection().publisherBuilder().queue(queue).build();
         assertThat(publish(publisher, message(publisher, "hard"))).isEqualTo(Publisher.Status.ACCEPTED);
         BlockingQueue<Map<String, Object>> seen = new LinkedBlockingQueue<>();
-        client.connection()
+        Consumer consumer = client.connection()
                 .consumerBuilder()
                 .queue(queue)
                 .messageHandler((context, message) -> {
@@ -186,6 +186,8 @@ class Amqp10MessagesTest {
         assertThat(broker.next(dead).getProps().getHeaders())
                 .extractingByKey("x-opt-tried")
                 .hasToString("twice");
+        consumer.close();
+        publisher.close();
         broker.channel().queueDelete(queue);
     }
 }

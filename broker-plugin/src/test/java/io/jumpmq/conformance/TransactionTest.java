@@ -315,7 +315,10 @@ class TransactionTest {
         other.queueUnbind(plain, ring, "1");
         channel.txCommit();
 
-        assertThat(broker.drain(target)).containsExactly("first", "retry");
+        // The key has moved, so the retry first waits for the acknowledgement in its old queue.
+        assertThat(broker.next(target).getBody()).asString(UTF_8).isEqualTo("first");
+        assertThat(broker.next(target).getBody()).asString(UTF_8).isEqualTo("retry");
+        assertThat(broker.drain(target)).isEmpty();
     }
 
     @Test

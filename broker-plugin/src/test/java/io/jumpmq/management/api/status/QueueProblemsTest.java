@@ -387,9 +387,9 @@ class QueueProblemsTest {
     void aRingsQueueAdvisesMoreWorkersOnlyIfItHasASingleActiveConsumer() {
         assertThat((String) documents("late=CONSUMER single").get(0).get("advice"))
                 .contains("repair or stop it", "start more workers", "spread-consumers")
-                .doesNotContain("a second consumer");
+                .doesNotContain("second consumer");
         assertThat((String) documents("late=CONSUMER").get(0).get("advice"))
-                .contains("a second consumer")
+                .contains("add a queue to the ring", "A second consumer on this queue would lose the order")
                 .doesNotContain("worker");
     }
 
