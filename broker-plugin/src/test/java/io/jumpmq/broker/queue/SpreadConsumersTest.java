@@ -289,6 +289,29 @@ class SpreadConsumersTest {
         assertThat(scene.shares()).containsOnly(12);
     }
 
+    /** A queue's deliveries can be far apart in the line. A pause that ended there would be repeated ten times as late. */
+    @ParameterizedTest
+    @CsvSource({"20, 0, 40000", "70, 0, 15000", "70, 300, 5000"})
+    void aPauseLastsWhileTheWorkerIsBusyWithItsOtherQueues(int jobMillis, int subscribeMillis, int joinMillis) {
+        SpreadScene ring = new SpreadScene(8, true);
+        Worker first = ring.connect();
+        first.prefetch = 0;
+        first.jobMillis = Long.MAX_VALUE;
+        for (QueueUnderTest queue : ring.queues) {
+            first.subscribe(List.of(queue));
+            ring.run(subscribeMillis);
+        }
+        first.jobMillis = jobMillis;
+        ring.run(joinMillis);
+        long held = ring.queues.stream()
+                .mapToLong(test -> test.queue.unacknowledged())
+                .sum();
+
+        ring.start(1);
+        ring.run(held * jobMillis + 1_000);
+        assertThat(ring.shares()).containsOnly(4);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 50", "16, 50", "1, 1000", "16, 1000"})
     void aWorkerThatAcknowledgesInBatchesWaitsOnlyForItsFirstBatch(int queues, int batch) {

@@ -60,7 +60,7 @@ final class SpreadScene {
         }
     }
 
-    private record Job(Feed from, ChannelWindow.Sent sent, Delivery delivery) {}
+    private record Job(Feed from, ChannelWindow.Sent sent, Delivery delivery, long deliveredMillis) {}
 
     /** One thread of a worker, with its channel. */
     private static final class Handler {
@@ -68,6 +68,7 @@ final class SpreadScene {
         final Deque<Job> buffer = new ArrayDeque<>();
         final List<Job> unacknowledged = new ArrayList<>();
         long busyMillis;
+        long acknowledgedMillis;
         long done;
     }
 
@@ -106,7 +107,7 @@ final class SpreadScene {
         @Override
         public void deliver(QueueConsumer to, Delivery delivery) {
             check(test, consumer, delivery);
-            Job job = new Job(this, handler.window.delivered(share, now), delivery);
+            Job job = new Job(this, handler.window.delivered(share, now), delivery, now);
             worker.inFlight.add(
                     () -> test.queue.written(consumer, delivery.message().footprint(), now));
             if (worker.isCountdown.test(++worker.received)) {
@@ -170,7 +171,7 @@ final class SpreadScene {
             }
             handlers.values().forEach(this::work);
             if (now % ChannelProgress.INTERVAL_MILLIS == 0) {
-                feeds.forEach(feed -> feed.consumer.noteProgress(progressOf(feed.handler), now));
+                feeds.forEach(feed -> feed.consumer.noteProgress(progressOf(feed), now));
             }
         }
 
@@ -185,14 +186,24 @@ final class SpreadScene {
             if (handler.unacknowledged.size() == batch) {
                 handler.unacknowledged.forEach(this::acknowledge);
                 handler.unacknowledged.clear();
+                handler.acknowledgedMillis = now;
             }
             if (now % 1_000 == 0) {
                 handler.window.onTick(now);
             }
         }
 
-        private static ChannelProgress progressOf(Handler handler) {
-            return new ChannelProgress(ChannelProgress.Turn.REACHED, handler.busyMillis);
+        private ChannelProgress progressOf(Feed feed) {
+            Handler handler = feed.handler;
+            Job current = handler.unacknowledged.isEmpty() ? handler.buffer.peek() : handler.unacknowledged.get(0);
+            if (current == null || now - current.deliveredMillis < ChannelProgress.INTERVAL_MILLIS) {
+                return ChannelProgress.NO_BACKLOG;
+            }
+            boolean isReached = current.from.equals(feed)
+                    || countdowns.stream().anyMatch(held -> held.getValue().from.equals(feed));
+            return new ChannelProgress(
+                    isReached ? ChannelProgress.Turn.REACHED : ChannelProgress.Turn.ALL_WAIT,
+                    Math.max(1, now - Math.max(current.deliveredMillis, handler.acknowledgedMillis)));
         }
 
         private void acknowledge(Job job) {

@@ -4,12 +4,14 @@ import static io.jumpmq.broker.queue.log.QueueEntry.NEVER;
 
 import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 
 /**
  * Takes a queue from its active consumer for the sake of balance. It pauses deliveries until that consumer has settled all. If the
  * consumer stalls, the pause ends, and another follows after a back-off.
  *
- * <p>A pause costs nothing while no message waits, or while the consumer has no room for one. Otherwise the consumer has stalled if
+ * <p>A pause costs nothing while no message waits, while the consumer has no room for one, or while its client is still working
+ * through the earlier deliveries of other queues. Otherwise the consumer has stalled if
  *
  * <ul>
  * <li>it settles nothing within the queue's {@link Patience}, whose lower limit doubles with each failed pause; or
@@ -81,7 +83,7 @@ final class HandOverPause {
     }
 
     private void noteProgress(long nowMillis) {
-        if (isMessageWaiting && waitingSinceMillis == NEVER) {
+        if (isMessageWaiting && (waitingSinceMillis == NEVER || waitsInMovingLine(nowMillis))) {
             waitingSinceMillis = nowMillis;
             stillSinceMillis = nowMillis;
         }
@@ -89,6 +91,11 @@ final class HandOverPause {
             stillSinceMillis = nowMillis;
         }
         outstanding = consumer.unacknowledged();
+    }
+
+    private boolean waitsInMovingLine(long nowMillis) {
+        long periodMillis = patience.inPauseMillis(stallMillis) + ChannelProgress.INTERVAL_MILLIS;
+        return consumer.channel().hasWaitedWithin(periodMillis, nowMillis);
     }
 
     private long timeoutAtMillis() {
