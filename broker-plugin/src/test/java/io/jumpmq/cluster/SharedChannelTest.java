@@ -7,6 +7,7 @@ import io.jumpmq.amqp.Method;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.management.api.status.ListedProblem;
+import io.jumpmq.session.amqp10.LineReceiver;
 import io.jumpmq.simulation.SimulatedClient;
 import io.jumpmq.simulation.SimulatedNode;
 import io.jumpmq.value.FieldTable;
@@ -122,15 +123,19 @@ class SharedChannelTest {
     }
 
     private void pass(int period) {
+        pass(period, worker::tick, worker::listen);
+    }
+
+    private void pass(int period, Runnable tickWorker, Runnable listen) {
         for (int end = seconds + period; seconds < end; seconds++) {
-            worker.tick();
+            tickWorker.run();
             if (seconds % 2 == 0) {
                 home.broker().broker().queues().reviewConsumers();
             }
             for (int step = 0; step < 4; step++) {
                 cluster.simulation().advance(250);
             }
-            worker.listen();
+            listen.run();
             QUEUES.forEach(queue -> seen.addAll(rows(queue)));
         }
     }
@@ -183,6 +188,22 @@ class SharedChannelTest {
         assertThat(leader("c").keys().figures().stuckKeys()).isZero();
         work(50, 1);
         assertNothingHung();
+    }
+
+    @Test
+    void theLinksOfAnAmqp10SessionHangOnlyWhenTheSessionStalls() throws IOException {
+        declare(1, "classic", 40);
+        LineReceiver receiver = new LineReceiver(home.broker(), ++connections);
+        QUEUES.forEach(queue -> receiver.attach(queue, 100));
+
+        pass(70, receiver::tick, receiver::acceptNext);
+        assertNothingHung();
+        assertThat(text("c")).contains("may prefetch 100 from");
+
+        pass(60, receiver::tick, () -> {});
+        assertThat(kinds("b")).containsExactly("hanging critical");
+        assertThat(text("b")).doesNotContain("This message is not the cause");
+        assertThat(text("c")).contains("This message is not the cause");
     }
 
     @Test

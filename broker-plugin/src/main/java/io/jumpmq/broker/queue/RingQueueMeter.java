@@ -133,8 +133,15 @@ final class RingQueueMeter {
     private static OptionalInt sharedPrefetch(DeliveryScan scan, long nowMillis) {
         return scan.holders()
                 .filter(consumer -> consumer.channel().hasBacklog(nowMillis))
-                .mapToInt(QueueConsumer::prefetch)
+                .mapToInt(RingQueueMeter::prefetchOf)
                 .max();
+    }
+
+    /** Credit takes the place of a prefetch limit, as on an AMQP 1.0 link. */
+    private static int prefetchOf(QueueConsumer consumer) {
+        return consumer.prefetch() == 0 && consumer.needsCredit()
+                ? (int) Math.min(Integer.MAX_VALUE, (long) consumer.unacknowledged() + consumer.credit())
+                : consumer.prefetch();
     }
 
     /** As of the last review. Any thread may call it. */

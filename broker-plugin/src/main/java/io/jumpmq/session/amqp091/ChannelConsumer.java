@@ -16,6 +16,7 @@ import io.jumpmq.broker.queue.port.Subscription;
 import io.jumpmq.broker.queue.settings.ElasticSettings;
 import io.jumpmq.broker.queue.window.ChannelWindow;
 import io.jumpmq.broker.runtime.SpreadRings;
+import io.jumpmq.session.ChannelLine;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConnectionListener;
 import io.jumpmq.session.ConsumerInfo;
@@ -26,7 +27,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer of a channel. It subscribes to its queue, and receives the deliveries on the connection's loop. */
-final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow.Member {
+final class ChannelConsumer extends ChannelLine.Member implements Subscriber, Unacked.Source, ChannelWindow.Member {
     /**
      * A queue limits how many bytes it has sent to a consumer without hearing that they reached the socket. The
      * consumer reports written bytes in batches of this size, not for each message.
@@ -93,8 +94,6 @@ final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow
 
     private final ConsumerProgress progress = new ConsumerProgress();
     private final ConsumerProgress progressInTime = new ConsumerProgress();
-
-    private long highestSettledTag;
 
     /** Null unless it states a concurrency above 1. */
     private final @Nullable Handlers ownHandlers;
@@ -190,16 +189,8 @@ final class ChannelConsumer implements Subscriber, Unacked.Source, ChannelWindow
         return !noAck() && receipts.areGivenBy(queueRecord);
     }
 
-    void settled(long deliveryTag) {
-        highestSettledTag = Math.max(highestSettledTag, deliveryTag);
-    }
-
-    /** Whether the client has settled a later delivery of this consumer. */
-    boolean hasPassed(long deliveryTag) {
-        return deliveryTag < highestSettledTag;
-    }
-
-    void report(ChannelProgress channelProgress) {
+    @Override
+    protected void report(ChannelProgress channelProgress) {
         queue.reportProgress(loop, number, channelProgress);
     }
 

@@ -4,6 +4,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.window.ChannelWindow;
+import io.jumpmq.session.ChannelLine;
 import io.jumpmq.session.DeliveryTimeouts;
 import io.jumpmq.session.HeldDeliveries;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ record Unacked(
         long deliveredMillis,
         HeldDeliveries.Hold hold,
         ChannelWindow.@Nullable Sent inWindow)
-        implements DeliveryTimeouts.Timed {
+        implements ChannelLine.Held {
     /** The recipient of a delivery: a consumer, or a basic.get. */
     interface Source extends DeliveryTimeouts.Recipient {
         /**
@@ -44,7 +45,8 @@ record Unacked(
     }
 
     /** The consumer, or null for a basic.get delivery. */
-    @Nullable ChannelConsumer consumer() {
+    @Override
+    public @Nullable ChannelConsumer consumer() {
         return source instanceof ChannelConsumer consumer ? consumer : null;
     }
 
@@ -52,7 +54,8 @@ record Unacked(
      * Whether the broker has already requeued the delivery because it, or its consumer, has timed out. A later settlement is
      * ignored.
      */
-    boolean isTakenBack() {
+    @Override
+    public boolean isTakenBack() {
         return source instanceof TakenBack || (source instanceof ChannelConsumer consumer && consumer.isExpelled());
     }
 }

@@ -9,6 +9,7 @@ import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.dedup.CopyMark;
 import io.jumpmq.broker.queue.port.Activity;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ConsumeOutcome;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.DeliveryRequest;
@@ -21,6 +22,7 @@ import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.broker.request.Receipt;
 import io.jumpmq.metrics.NodeCounters;
 import io.jumpmq.security.Permission.Operation;
+import io.jumpmq.session.ChannelLine;
 import io.jumpmq.session.ConnectionContext;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.ConsumerProgress;
@@ -62,7 +64,7 @@ import org.apache.qpid.proton.engine.Sender;
 import org.jspecify.annotations.Nullable;
 
 /** A link over which a client consumes from a queue. */
-final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.Recipient {
+final class ConsumingLink extends ChannelLine.Member implements LinkMachine, Subscriber, DeliveryTimeouts.Recipient {
     /**
      * A queue limits how many bytes it has sent to a consumer without hearing that they reached the socket. The link
      * reports written bytes in batches of this size, not for each message.
@@ -225,8 +227,13 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
         return handlers;
     }
 
-    int unsettled() {
-        return link.getUnsettled();
+    boolean isExtended(Unsettled one) {
+        return timeouts.isExtended(one.tag());
+    }
+
+    @Override
+    protected void report(ChannelProgress channelProgress) {
+        queue.reportProgress(loop, number, channelProgress);
     }
 
     @Override
@@ -247,7 +254,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
 
     @Override
     public void onFlow() {
-        isStopping = (link.getDrain() || link.getCredit() <= 0) && (unsettled() > 0 || !released.isEmpty());
+        isStopping = (link.getDrain() || link.getCredit() <= 0) && (link.getUnsettled() > 0 || !released.isEmpty());
         returnReleased(isStopping);
         credit.update();
         if (link.getDrain()) {
@@ -300,7 +307,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
     }
 
     private void onSettled(Unsettled unsettled, Settlement how, @Nullable DeliveryRequest backOff) {
-        timeouts.reached(unsettled.tag(), unsettled);
+        reached(unsettled);
         if (backOff != null) {
             requests.backOff(unsettled, backOff);
             return;
@@ -313,6 +320,12 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
             loop.atTurnEnd(() -> returnReleased(isStopping));
         }
         released.add(unsettled);
+    }
+
+    /** Notes that the client has ended a delivery, in whatever way. */
+    void reached(Unsettled unsettled) {
+        timeouts.reached(unsettled.tag(), unsettled);
+        session.line().settled(unsettled.sessionTag(), unsettled, loop.nowMillis());
     }
 
     private void returnReleased(boolean isLeaving) {
@@ -332,6 +345,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
     /** Stops counting a delivery that has ended. */
     void release(Unsettled unsettled) {
         timeouts.ended(unsettled.tag(), unsettled);
+        session.unsettled().take(unsettled.sessionTag());
         session.connection().deliveryMix().ended(record, unsettled.delivery());
         unsettled.hold().release();
     }
@@ -504,7 +518,9 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
             session.connection().ackBarrier().delivered(record);
             session.connection().deliveryMix().delivered(record, delivery);
             Unsettled unsettled = new Unsettled(
+                    this,
                     tag,
+                    session.unsettled().nextTag(),
                     out,
                     delivery.withoutBody(),
                     loop.nowMillis(),
@@ -512,6 +528,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
                     session.connection().ackBarrier().deliveries().add(message));
             out.setContext(unsettled);
             held.add(unsettled);
+            session.unsettled().add(unsettled);
             link.advance();
         }
         wrote(message.footprint());
@@ -629,6 +646,7 @@ final class ConsumingLink implements LinkMachine, Subscriber, DeliveryTimeouts.R
         handBack.leave(queue, number);
         held.forEach((tag, ours) -> {
             session.connection().ackBarrier().forget(record);
+            session.unsettled().take(ours.sessionTag());
             session.connection().deliveryMix().ended(record, ours.delivery());
             ours.hold().release();
             handBack.unsettled(record, queue, ours.delivery(), departureOf(ours));

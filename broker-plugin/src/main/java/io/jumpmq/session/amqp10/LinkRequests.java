@@ -76,7 +76,7 @@ final class LinkRequests {
         }
         if (asked.endsDelivery()) {
             link.takeBack(one);
-            timeouts.reached(tag, one);
+            link.reached(one);
             release(one);
         } else {
             timeouts.extend(tag, one, asked.millis());

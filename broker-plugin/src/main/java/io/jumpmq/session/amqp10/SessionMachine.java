@@ -6,8 +6,10 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.loop.Receiver;
 import io.jumpmq.broker.queue.port.QueuePort;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.port.UnackedDeliveries;
 import io.jumpmq.metrics.ChannelCounters;
 import io.jumpmq.session.ChannelInfo;
+import io.jumpmq.session.ChannelLine;
 import io.jumpmq.session.ConsumerInfo;
 import io.jumpmq.session.Countdown;
 import io.jumpmq.session.Departure;
@@ -59,6 +61,12 @@ final class SessionMachine {
     /** Links whose clients have requested a drain. */
     private final Set<ConsumingLink> draining = new LinkedHashSet<>();
 
+    /** The unsettled deliveries of all links, in the order in which they were written. */
+    private final UnackedDeliveries<Unsettled> unsettled = new UnackedDeliveries<>();
+
+    private final ChannelLine<Unsettled> line =
+            new ChannelLine<>(unsettled, (tag, one) -> one.consumer().isExtended(one));
+
     private final Returns returns = new Returns();
     private final ImplicitDeclarations declarations;
     private boolean open;
@@ -107,6 +115,14 @@ final class SessionMachine {
 
     ImplicitDeclarations declarations() {
         return declarations;
+    }
+
+    UnackedDeliveries<Unsettled> unsettled() {
+        return unsettled;
+    }
+
+    ChannelLine<Unsettled> line() {
+        return line;
     }
 
     boolean isOpen() {
@@ -316,6 +332,7 @@ final class SessionMachine {
 
     void onTick(long nowMillis) {
         List.copyOf(links).forEach(link -> guard(link, () -> link.onTick(nowMillis)));
+        line.onTick(links(ConsumingLink.class), nowMillis);
     }
 
     /**
@@ -459,10 +476,7 @@ final class SessionMachine {
         int unconfirmed = links(PublishingLink.class).stream()
                 .mapToInt(PublishingLink::unconfirmed)
                 .sum();
-        int unsettled = links(ConsumingLink.class).stream()
-                .mapToInt(ConsumingLink::unsettled)
-                .sum();
         return new ChannelInfo(
-                number, true, false, 0, 0, unsettled, unconfirmed, 0, 0, counters, consumers, linkInfos());
+                number, true, false, 0, 0, unsettled.size(), unconfirmed, 0, 0, counters, consumers, linkInfos());
     }
 }

@@ -1,24 +1,44 @@
-package io.jumpmq.session.amqp091;
+package io.jumpmq.session;
 
 import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ChannelProgress.Turn;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
-import io.jumpmq.session.DeliveryTimeouts;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Follows a client through the deliveries of one channel, and reports its {@link ChannelProgress} to the consumers' queues. The
- * <i>current</i> delivery is the first unsettled one after the highest tag that the client has settled. The client has passed the
- * earlier ones, and has not reached the later ones.
+ * Follows a client through the deliveries of one channel or AMQP 1.0 session, and reports its {@link ChannelProgress} to the
+ * consumers' queues. The <i>current</i> delivery is the first unsettled one after the highest tag that the client has settled. The
+ * client has passed the earlier ones, and has not reached the later ones.
  */
-final class ChannelLine {
+public final class ChannelLine<T extends ChannelLine.Held> {
     /** A client that has passed more deliveries does not work in one line. Its queues then judge each consumer alone. */
     static final int MAX_PASSED = 10_000;
 
-    private final UnackedDeliveries<Unacked> unacked;
-    private final DeliveryTimeouts<Unacked> timeouts;
+    /** A consumer whose deliveries are in the line. */
+    public abstract static class Member {
+        private long highestSettledTag;
+
+        /** Passes the report to the consumer's queue. */
+        protected abstract void report(ChannelProgress progress);
+    }
+
+    /** An unsettled delivery. */
+    public interface Held extends DeliveryTimeouts.Timed {
+        /** Null if no consumer has it. */
+        @Nullable Member consumer();
+
+        /** Whether the broker has already requeued it. */
+        default boolean isTakenBack() {
+            return false;
+        }
+    }
+
+    private final UnackedDeliveries<T> unacked;
+    private final BiPredicate<Long, T> isExtended;
 
     private long highestTag;
     private long advancedMillis = Long.MIN_VALUE;
@@ -26,37 +46,38 @@ final class ChannelLine {
     private long nextReportMillis = Long.MIN_VALUE;
     private boolean hasReportedBacklog;
 
-    ChannelLine(UnackedDeliveries<Unacked> unacked, DeliveryTimeouts<Unacked> timeouts) {
+    /** @param isExtended tells whether the client has asked for more time for a delivery */
+    public ChannelLine(UnackedDeliveries<T> unacked, BiPredicate<Long, T> isExtended) {
         this.unacked = unacked;
-        this.timeouts = timeouts;
+        this.isExtended = isExtended;
     }
 
     /** Notes that the client has settled a delivery, in whatever way. */
-    void settled(long tag, Unacked held, long nowMillis) {
+    public void settled(long tag, T held, long nowMillis) {
         if (tag > highestTag) {
             highestTag = tag;
             advancedMillis = nowMillis;
         }
-        ChannelConsumer consumer = held.consumer();
+        Member consumer = held.consumer();
         if (consumer != null) {
-            consumer.settled(tag);
+            consumer.highestSettledTag = Math.max(consumer.highestSettledTag, tag);
         }
     }
 
     /** Reports to the queues of these consumers, if that is due. */
-    void onTick(Collection<ChannelConsumer> consumers, long nowMillis) {
+    public void onTick(Collection<? extends Member> consumers, long nowMillis) {
         if (nowMillis < nextReportMillis || (!hasReportedBacklog && (consumers.size() < 2 || unacked.size() == 0))) {
             return;
         }
         nextReportMillis = nowMillis + ChannelProgress.INTERVAL_MILLIS;
-        Map<ChannelConsumer, Turn> turns = new HashMap<>();
+        Map<Member, Turn> turns = new HashMap<>();
         long currentTag = unacked.findTag(MAX_PASSED + 1, (tag, held) -> {
             noteReached(tag, held, turns);
             return tag > highestTag && !held.isTakenBack();
         });
-        Unacked current = unacked.get(currentTag);
+        T current = unacked.get(currentTag);
         if (current != null && nowMillis - current.deliveredMillis() >= ChannelProgress.INTERVAL_MILLIS) {
-            long stalledMillis = timeouts.isExtended(currentTag)
+            long stalledMillis = isExtended.test(currentTag, current)
                     ? 0
                     : Math.max(1, nowMillis - Math.max(current.deliveredMillis(), advancedMillis));
             consumers.forEach(consumer ->
@@ -69,10 +90,10 @@ final class ChannelLine {
     }
 
     /** The tags rise, so a consumer's last reached delivery decides its turn. */
-    private static void noteReached(long tag, Unacked held, Map<ChannelConsumer, Turn> turns) {
-        ChannelConsumer consumer = held.consumer();
+    private static void noteReached(long tag, Held held, Map<Member, Turn> turns) {
+        Member consumer = held.consumer();
         if (consumer != null) {
-            turns.put(consumer, consumer.hasPassed(tag) ? Turn.NEXT_WAITS : Turn.REACHED);
+            turns.put(consumer, tag < consumer.highestSettledTag ? Turn.NEXT_WAITS : Turn.REACHED);
         }
     }
 }
