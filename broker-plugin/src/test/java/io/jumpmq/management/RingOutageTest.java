@@ -119,7 +119,8 @@ class RingOutageTest {
                     assertThat(ring.path("verdict").asText()).isEqualTo("uniform");
                     assertThat(ring.get("unanswered_nodes")).isEmpty();
                     assertThat(ring.at("/hot_keys/0/key").asText()).isEqualTo("vip");
-                    assertThat(ring.at("/hot_keys/0/share").asDouble()).isCloseTo(0.5, within(1e-9));
+                    // Each node lets its earlier messages fade at its own moments. One node alone would report 0 or 1.
+                    assertThat(ring.at("/hot_keys/0/share").asDouble()).isCloseTo(0.5, within(0.05));
                 }
                 assertThat(get(node, "rings/%2F/empty").path("unroutable").asInt())
                         .isEqualTo(2);
@@ -151,7 +152,8 @@ class RingOutageTest {
         void commandsPrintNoOutageWarningWhileAllNodesAreUp() {
             assertThat(run("ring show orders").out())
                     .containsPattern("q2 +n2 +running +\\d+ +3 +1\n")
-                    .contains("4,000 routed, 0 unroutable", "hot key       vip: 50.0%", "the load is uneven: q2")
+                    .contains("4,000 routed, 0 unroutable", "the load is uneven: q2")
+                    .containsPattern("hot key       vip: (4[5-9]|5[0-4])\\.\\d%")
                     .doesNotContain("are down", "DOWN", "incomplete");
             assertThat(run("ring preview orders spare=4").err()).isEmpty();
             JsonNode check = Api.json(run("ring check orders --format json").out());

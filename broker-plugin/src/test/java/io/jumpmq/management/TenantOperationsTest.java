@@ -163,8 +163,9 @@ class TenantOperationsTest extends KeyScenario {
     private void retire() throws Exception {
         channel.queueUnbind("work", "amq.fanout", "");
         channel.exchangeDeclare("ring", "x-consistent-hash", false, /* autoDelete= */ true, null);
-        channel.queueBind("work", "ring", "1");
+        // In the other order, "next" would wait for the backlog, and only a consumer could end that wait.
         channel.queueBind("next", "ring", "1");
+        channel.queueBind("work", "ring", "1");
         api.post("rings/%2F/ring/retirements", "{\"queues\":[\"work\"]}").expect(200);
     }
 
