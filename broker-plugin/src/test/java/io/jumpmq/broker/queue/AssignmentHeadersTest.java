@@ -72,6 +72,17 @@ class AssignmentHeadersTest {
     }
 
     @Test
+    void theAssignmentNumberRisesWhenARingHasMovedKeysToTheQueue() {
+        join(true);
+        flush();
+        long first = next();
+
+        test.output.keysVersion++;
+
+        assertThat(List.of(next(), next())).containsExactly(first + 1, first + 1);
+    }
+
+    @Test
     void noNumberIsUsedBeforeItsReservationIsSafeAndTheNextLeaderStartsAboveIt() {
         join(true);
         test.publish(Letter.of("").key("k"));

@@ -5,13 +5,15 @@ import io.jumpmq.broker.message.MessageHeader;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.AssignmentNumbers;
 import io.jumpmq.broker.queue.port.Delivery;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the headers {@code x-bucket} and {@code x-assignment} to the deliveries of consumers that ask for them. The
  * value of {@code x-assignment}, the <i>assignment number</i>, rises whenever a bucket's messages go to a different
- * consumer.
+ * consumer, and when a ring has moved keys to the queue.
  */
 public final class AssignmentHeaders {
     /** This many assignment numbers are reserved at once. */
@@ -20,6 +22,10 @@ public final class AssignmentHeaders {
     private static final String BUCKET = "x-bucket";
 
     private final AssignmentNumbers numbers;
+    private final LongSupplier keysVersion;
+
+    /** The version of the queue's keys for which the current numbers are valid. */
+    private long numberedVersion;
 
     /**
      * For each bucket, the consumer that received its current assignment number; null if the bucket's next delivery
@@ -29,8 +35,10 @@ public final class AssignmentHeaders {
 
     private final long[] current;
 
-    AssignmentHeaders(int buckets, AssignmentNumbers numbers) {
+    /** @param keysVersion changes when a ring moves keys to the queue */
+    AssignmentHeaders(int buckets, AssignmentNumbers numbers, LongSupplier keysVersion) {
         this.numbers = numbers;
+        this.keysVersion = keysVersion;
         this.receivers = new QueueConsumer[buckets];
         this.current = new long[buckets];
     }
@@ -51,7 +59,13 @@ public final class AssignmentHeaders {
         wentTo(bucket, consumer);
         if (consumer == null || !consumer.options().assignmentHeaders()) {
             return delivery;
-        } else if (receivers[bucket] == null) {
+        }
+        long version = keysVersion.getAsLong();
+        if (version != numberedVersion) {
+            numberedVersion = version;
+            Arrays.fill(receivers, null);
+        }
+        if (receivers[bucket] == null) {
             receivers[bucket] = consumer;
             current[bucket] = numbers.next();
         }

@@ -40,6 +40,7 @@ public final class ElasticMembers implements Dispatcher {
     private @Nullable AssignmentHeaders headers;
 
     private final AssignmentNumbers numbers;
+    private final QueueOutput output;
     private final Buckets buckets;
     private final Map<String, ElasticMember> byId = new HashMap<>();
 
@@ -64,6 +65,7 @@ public final class ElasticMembers implements Dispatcher {
         this.roster = new Roster(settings, storage.log()::saveTable, output::report);
         this.windows = new ConsumerWindows(buckets, settings);
         this.buckets = buckets;
+        this.output = output;
         this.numbers = new AssignmentNumbers(storage, AssignmentHeaders.BLOCK, () -> {
             working.forEach(member -> resume(member.active()));
             output.wake();
@@ -98,7 +100,7 @@ public final class ElasticMembers implements Dispatcher {
         exclusive = consumer.exclusive() ? consumer : null;
         ElasticMember member = member(idOf(consumer.options()));
         if (headers == null && consumer.options().assignmentHeaders()) {
-            headers = new AssignmentHeaders(buckets.size(), numbers);
+            headers = new AssignmentHeaders(buckets.size(), numbers, output::keysVersion);
         }
         consumer.join(member);
         member.consumers().add(consumer);
