@@ -79,6 +79,19 @@ final class RingClient implements SimulatedClient.Listener {
         return this;
     }
 
+    /** Consumes several queues with one prefetch limit for all of them, as Celery does. */
+    RingClient consumeAll(List<String> queues, int prefetch) {
+        peer.send(1, new Method.BasicQos(0, prefetch, true));
+        queues.forEach(queue ->
+                peer.send(1, new Method.BasicConsume(queue, queue, false, false, false, false, FieldTable.EMPTY)));
+        return this;
+    }
+
+    /** Lets the broker's side of the connection do its periodic work. */
+    void tick() {
+        peer.tick();
+    }
+
     void cancel() {
         peer.send(1, new Method.BasicCancel("c", false));
     }

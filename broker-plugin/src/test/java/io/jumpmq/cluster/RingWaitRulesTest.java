@@ -162,6 +162,50 @@ class RingWaitRulesTest extends PartlyMovedRing {
 
     @ParameterizedTest
     @MethodSource("requests")
+    void aJobOfAnotherQueueThatUsesUpASharedPrefetchLimitHoldsTheWait(
+            Map<String, Object> ofRing, Map<String, Object> queue) throws IOException {
+        start(ofRing, queue);
+        RingClient worker = connect().consumeAll(List.of("a", "c"), 1);
+        run(100);
+        publish("c", "c", "job");
+        publish("a", "b", "old");
+        changeAndPublish();
+
+        for (int second = 0; second < 40; second++) {
+            worker.tick();
+            assertStillWaitsAfter(1);
+        }
+        ack(worker, "job");
+        ack(worker, "old");
+
+        assertEndedInOrder();
+    }
+
+    @ParameterizedTest
+    @MethodSource("requestsAndNone")
+    void aBacklogThatHasReturnedTwiceHoldsTheWaitWhileAWorkerGetsThroughIt(
+            Map<String, Object> ofRing, Map<String, Object> queue) throws IOException {
+        start(ofRing, with(queue, queue.equals(ELASTIC) ? Map.of("x-bucket-prefetch", 10) : NOTHING));
+        List<String> backlog = List.of("1", "2", "3");
+        backlog.forEach(body -> publish("a", "b", body));
+        for (int restart = 0; restart < 2; restart++) {
+            consume("a", 10).close();
+            pass(5);
+        }
+        RingClient ofA = consume("a", 10);
+        changeAndPublish();
+
+        for (String body : backlog) {
+            assertStillWaitsAfter(20);
+            assertThat(ofA.ack()).isEqualTo(body);
+        }
+        run(500);
+
+        assertEndedInOrder();
+    }
+
+    @ParameterizedTest
+    @MethodSource("requests")
     void aQueueThatWasAskedForOrderIsAwaitedBeforeItsFirstConsumer(
             Map<String, Object> ofRing, Map<String, Object> queue) throws IOException {
         start(ofRing, queue);

@@ -20,7 +20,7 @@ final class RingWaitStall {
     /** The counted time since clients last finished an older message. */
     private long stalledMillis;
 
-    /** The counted time in which all older messages were put off. Progress does not restart it, as there may be any number. */
+    /** The counted time in which all older messages were parked or passed. Progress does not restart it, as there may be any number. */
     private long putOffMillis;
 
     /** The epoch of the wait that {@link #putOffMillis} belongs to. */
@@ -87,17 +87,19 @@ final class RingWaitStall {
         }
         finished = clients.finished();
         putOffMillis = first.epoch() == epoch ? putOffMillis : 0;
-        putOffMillis += messages.firstDuePosition() < barrier ? 0 : countedMillis;
+        putOffMillis += messages.hasInLineBefore(barrier) ? 0 : countedMillis;
         epoch = first.epoch();
     }
 
     /**
-     * Older messages that are ready may also wait for a newer job, such as one with a higher priority. Jobs that arrived after the
-     * last progress do not count, because an endless series of those would hide that the older messages are paused.
+     * Older messages that are ready may also wait for a newer job, such as one with a higher priority or of another queue. This queue's jobs
+     * that arrived after the last progress do not count, because an endless series of those would hide that the older messages are paused.
      */
     private boolean hasRunningJob(UnfinishedMessages messages, long barrier) {
-        return messages.hasJobBefore(
-                messages.firstReadyPosition() < barrier ? Math.max(barrier, endAtProgress) : barrier);
+        if (messages.firstReadyPosition() >= barrier) {
+            return messages.hasJobBefore(barrier);
+        }
+        return messages.hasJobBefore(Math.max(barrier, endAtProgress)) || messages.awaitsBusyWorker(loop.nowMillis());
     }
 
     /** The time that counts towards the timeout. */

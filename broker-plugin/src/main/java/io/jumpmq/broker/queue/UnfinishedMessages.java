@@ -44,6 +44,20 @@ public final class UnfinishedMessages {
                 || dueDeliveries().findAny().isPresent();
     }
 
+    /**
+     * Whether a message from before a position is next in some line: it is ready and not parked, or its consumer has not passed it.
+     * It may have returned any number of times, because each restart of a worker returns its whole buffer.
+     */
+    public boolean hasInLineBefore(long position) {
+        return firstReadyPosition() < position
+                || parts.unacked().entries().anyMatch(entry -> entry.position() < position && !isPassed(entry));
+    }
+
+    /** Whether the ready messages wait for a worker that is busy with those of other queues. */
+    public boolean awaitsBusyWorker(long nowMillis) {
+        return parts.consumers().anyServed(consumer -> consumer.isBusyWithOtherQueues(nowMillis));
+    }
+
     /** Whether a consumer holds a due message from before a position, and so presumably works on it or on an earlier one. */
     public boolean hasJobBefore(long position) {
         return dueDeliveries().anyMatch(entry -> entry.consumer() != null && entry.position() < position);

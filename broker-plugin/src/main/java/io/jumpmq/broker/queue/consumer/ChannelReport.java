@@ -12,21 +12,25 @@ import io.jumpmq.broker.queue.stats.LateMessage;
 public record ChannelReport(ChannelProgress progress, long receivedMillis, long waitedMillis) {
     static final ChannelReport NONE = new ChannelReport(ChannelProgress.NO_BACKLOG, 0, Long.MIN_VALUE);
 
-    /** A report outlasts this many intervals, so that a busy node or link does not interrupt a series. */
-    private static final int VALID_INTERVALS = 5;
+    /** A report outlasts several intervals, so that a busy node or link does not interrupt a series. */
+    private static final long VALID_MILLIS = 5 * ChannelProgress.INTERVAL_MILLIS;
 
     ChannelReport next(ChannelProgress next, long nowMillis) {
         return new ChannelReport(next, nowMillis, next.turn() == Turn.ALL_WAIT ? nowMillis : waitedMillis);
     }
 
     private ChannelProgress at(long nowMillis) {
-        boolean isValid = nowMillis - receivedMillis <= VALID_INTERVALS * ChannelProgress.INTERVAL_MILLIS;
-        return isValid ? progress : ChannelProgress.NO_BACKLOG;
+        return nowMillis - receivedMillis <= VALID_MILLIS ? progress : ChannelProgress.NO_BACKLOG;
     }
 
     /** Whether no handler has seen any of the consumer's unsettled deliveries. */
     public boolean hasReachedNone(long nowMillis) {
         return at(nowMillis).turn() == Turn.ALL_WAIT;
+    }
+
+    /** As {@link #hasReachedNone}, but it also holds between two jobs, when the channel briefly reports no backlog. */
+    boolean hasRecentlyReachedNone(long nowMillis) {
+        return waitedMillis >= nowMillis - VALID_MILLIS;
     }
 
     /** For how long the channel has been at its current delivery; 0 if it has no backlog, or has not said so. */

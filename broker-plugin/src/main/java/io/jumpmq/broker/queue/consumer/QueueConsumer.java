@@ -296,6 +296,11 @@ public final class QueueConsumer {
         return channel;
     }
 
+    /** Whether it can take no message because deliveries of other consumers use up the prefetch limit of its channel. */
+    public boolean isBusyWithOtherQueues(long nowMillis) {
+        return wantsCredit && channel.hasRecentlyReachedNone(nowMillis);
+    }
+
     public void noteProgress(ChannelProgress progress, long nowMillis) {
         channel = channel.next(progress, nowMillis);
     }

@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A queue's consumers: which may join, and which of them wait. Its {@link Dispatcher} chooses among them. */
@@ -285,6 +286,12 @@ public final class Consumers implements OutageGate {
 
     public DeliveryControl control() {
         return control;
+    }
+
+    /** Whether a test holds for the single active consumer, or without one, for any consumer. */
+    public boolean anyServed(Predicate<QueueConsumer> test) {
+        QueueConsumer active = active();
+        return active == null ? all.stream().anyMatch(test) : test.test(active);
     }
 
     public int count() {
