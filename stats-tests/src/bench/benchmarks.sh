@@ -14,6 +14,7 @@
 #     scale         JumpMQ with ten times the queues, connections and backlog
 #     queues        thousands of queues on three nodes, beside RabbitMQ
 #     connections   thousands of connections, beside RabbitMQ
+#     interfaces    the HTTP API, the metrics and the command line with many queues, beside RabbitMQ
 #     render        measures nothing
 #   These parts, with messages of 1 MiB, keep their samples likewise, and only print their tables:
 #     large         one node's CPU and resident memory beside RabbitMQ
@@ -38,6 +39,8 @@
 #   CLASSIC_QUEUES     likewise (default 50000)
 #   IDLE               the seconds for which those queues stay idle (default 30)
 #   CONNECTIONS        the sizes of connections (default "1000 10000"); they stay idle for DURATION
+#   LISTED_QUEUES      the sizes of interfaces (default "600 6000")
+#   SETUPS             the brokers that interfaces starts (default "single cluster elastic")
 #   BROKERS            the brokers of those parts, except failover and restart (default "RabbitMQ JumpMQ")
 #   LIMIT              the seconds that one step of costly, queues or connections may take (default 120)
 #   MINUTES            the length of soak (default 60)
@@ -112,6 +115,7 @@ driver() {
     ROUNDS=${ROUNDS:-5} WARM_UP=${WARM_UP:-60} DURATION=${DURATION:-3} BACKLOG=${BACKLOG:-100000} \
         QUORUM_QUEUES=${QUORUM_QUEUES-1000 10000} CLASSIC_QUEUES=${CLASSIC_QUEUES-50000} IDLE=${IDLE:-30} \
         CONNECTIONS=${CONNECTIONS:-1000 10000} BROKERS=${BROKERS:-RabbitMQ JumpMQ} LIMIT=${LIMIT:-120} \
+        LISTED_QUEUES=${LISTED_QUEUES:-600 6000} SETUPS=${SETUPS:-single cluster elastic} \
         RING_QUEUES=${RING_QUEUES:-36} MINUTES=${MINUTES:-60} BASE=${BASE:-27200} \
         java -Xms512m -Xmx2g -XX:+UseParallelGC -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
         -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider -Dslf4j.internal.verbosity=WARN \
@@ -124,7 +128,7 @@ scripted=()
 for part; do
     case $part in
         job | spread | single | tls | quorum | backlog | cold | costly | scale | queues | connections) measured+=("$part") ;;
-        large | verify | links) measured+=("$part") ;;
+        interfaces | large | verify | links) measured+=("$part") ;;
         elastic | replica | routers | ordered | delayed | deduplication | shovel | tenants | ring | failover | restart | soak) scripted+=("$part") ;;
         render) ;;
         *) usage ;;

@@ -24,8 +24,8 @@ public record Table(Results results, String reference, String subject) {
      */
     public String markdown() {
         List<Row> rows = results.compare(reference, subject);
-        int rounds = rows.stream().mapToInt(Row::rounds).max().orElse(0);
-        StringBuilder text = new StringBuilder("Medians of " + rounds(rounds) + ". " + results.conditions() + "\n");
+        int rounds = rounds();
+        StringBuilder text = new StringBuilder(introduction());
         if (!rows.isEmpty()) {
             text.append("\n| Workload | Figure | " + reference + " | " + subject + " | Ratio |\n");
             text.append("|---|---|--:|--:|--:|\n");
@@ -36,12 +36,24 @@ public record Table(Results results, String reference, String subject) {
                     " | ",
                     row.workload().equals(previous) ? "" : row.workload(),
                     row.figure().label + (row.rounds() < rounds ? " (" + rounds(row.rounds()) + ")" : ""),
-                    cell(row.references()),
-                    cell(row.subjects()),
-                    row.hasRatio() ? ratio(row) : "");
+                    cells(row));
             text.append("| " + cells + " |\n");
             previous = row.workload();
         }
+        return text + failures();
+    }
+
+    String introduction() {
+        return "Medians of " + rounds(rounds()) + ". " + results.conditions() + "\n";
+    }
+
+    /** The row's two values and their ratio. */
+    static String cells(Row row) {
+        return String.join(" | ", cell(row.references()), cell(row.subjects()), row.hasRatio() ? ratio(row) : "");
+    }
+
+    String failures() {
+        StringBuilder text = new StringBuilder();
         for (Outcome outcome : results.outcomes()) {
             if (outcome.failed() && List.of(reference, subject).contains(outcome.subject())) {
                 text.append("\n**Failed** in round " + outcome.round() + " for " + outcome.subject() + ": "
@@ -76,6 +88,13 @@ public record Table(Results results, String reference, String subject) {
 
     private static String value(double value) {
         return Double.isInfinite(value) ? "over the limit" : format(value);
+    }
+
+    private int rounds() {
+        return results.compare(reference, subject).stream()
+                .mapToInt(Row::rounds)
+                .max()
+                .orElse(0);
     }
 
     private static String rounds(int count) {

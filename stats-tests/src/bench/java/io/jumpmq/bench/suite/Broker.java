@@ -12,6 +12,7 @@ import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -30,6 +31,12 @@ public final class Broker implements AutoCloseable {
                 ssl_options.cacertfile = {certificate}
                 ssl_options.verify = verify_peer
                 ssl_options.fail_if_no_peer_cert = false
+                """),
+        SINGLE_WITH_HTTPS(1, false, """
+                management.ssl.ip = 127.0.0.1
+                management.ssl.port = {https}
+                management.ssl.certfile = {certificate}
+                management.ssl.keyfile = {key}
                 """),
         CLUSTER(3, false, ""),
         CLUSTER_WITH_TLS_LINKS(3, false, """
@@ -57,6 +64,7 @@ public final class Broker implements AutoCloseable {
     final Product product;
     private final Layout layout;
     private final Path directory;
+    private final List<Ports> ports = new ArrayList<>();
     private final List<Node> nodes = new ArrayList<>();
 
     private Broker(Product product, Layout layout) throws IOException {
@@ -79,14 +87,14 @@ public final class Broker implements AutoCloseable {
 
     private void startNodes(String configuration) throws Exception {
         String shared = configuration + (layout.tlsSettings.isEmpty() ? "" : certify());
-        List<Ports> ports = new ArrayList<>();
         while (ports.size() < layout.nodes) {
             ports.add(Ports.free());
         }
         for (int number = 1; number <= layout.nodes; number++) {
             Ports own = ports.get(number - 1);
             String listener = layout.tls ? "listeners.ssl.1 = 127.0.0.1:" + own.amqps() + "\n" : "";
-            ProcessBuilder command = product.node(directory, ports, number, shared + listener);
+            ProcessBuilder command = product.node(
+                    directory, ports, number, shared.replace("{https}", Integer.toString(own.https())) + listener);
             nodes.add(new Node(command, own, directory.resolve("n" + number)));
             // Wait only for the first node. The others join it, and can start in parallel.
             node(1).awaitReady();
@@ -119,6 +127,32 @@ public final class Broker implements AutoCloseable {
         return layout.tlsSettings.replace("{certificate}", certificate).replace("{key}", key);
     }
 
+    /** Starts a router, if the product has routers. It then counts as the last node. */
+    Optional<Node> addRouter() throws Exception {
+        Ports own = Ports.free();
+        Optional<ProcessBuilder> command = product.router(directory, ports, own);
+        if (command.isEmpty()) {
+            return Optional.empty();
+        }
+        Node router = new Node(command.get(), own, directory.resolve("router"));
+        nodes.add(router);
+        router.awaitReady();
+        return Optional.of(router);
+    }
+
+    /** Runs a command of the product's {@linkplain Product#administration command line}, which must end with this exit code. */
+    void administer(List<String> words, int exitCode) throws IOException {
+        Commands.run(product.administration(directory, ports, words), exitCode);
+    }
+
+    /** Makes the first node serve its metrics. */
+    void serveMetrics() throws IOException {
+        Optional<List<String>> words = product.enablingMetrics();
+        if (words.isPresent()) {
+            administer(words.get(), 0);
+        }
+    }
+
     /** The node with this number, counted from 1. */
     public Node node(int number) {
         return nodes.get(number - 1);
@@ -136,8 +170,8 @@ public final class Broker implements AutoCloseable {
      * The port to which the benchmark's clients connect on this node: AMQPS if the layout uses TLS, and AMQP otherwise.
      */
     int port(int number) {
-        Ports ports = node(number).ports;
-        return layout.tls ? ports.amqps() : ports.amqp();
+        Ports own = node(number).ports;
+        return layout.tls ? own.amqps() : own.amqp();
     }
 
     /** Sockets for the measured clients. They trust only this broker's self-signed certificate. */
@@ -145,6 +179,10 @@ public final class Broker implements AutoCloseable {
         if (!layout.tls) {
             return SocketFactory.getDefault();
         }
+        return trust().getSocketFactory();
+    }
+
+    SSLContext trust() throws GeneralSecurityException, IOException {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         try (InputStream pem = Files.newInputStream(directory.resolve(CERTIFICATE))) {
@@ -157,7 +195,7 @@ public final class Broker implements AutoCloseable {
         context.init(null, trust.getTrustManagers(), null);
         // Each connection simulates a separate client, so keep the connections from resuming each other's TLS sessions.
         context.getClientSessionContext().setSessionCacheSize(1);
-        return context.getSocketFactory();
+        return context;
     }
 
     /** How often the nodes have logged that another one is down. */

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** A build of JumpMQ, with its default settings. */
@@ -23,16 +24,50 @@ public record JumpMq(String name, Path launcher) implements Product {
         Ports ports = nodes.get(number - 1);
         String node = "n" + number;
         Files.writeString(directory.resolve(node + ".conf"), configuration);
-        String options = "server --host 127.0.0.1 --data-dir " + node + " --config " + node + ".conf --port "
-                + ports.amqp() + " --management-port " + ports.management() + " --prometheus-port " + ports.metrics();
+        String options = "server --data-dir " + node + " --config " + node + ".conf" + listeners(ports);
         if (nodes.size() > 1) {
-            options += " --node-name " + node + " --cluster-secret-file secret --cluster-port " + ports.cluster();
+            options += membership(node, ports);
         }
         if (number > 1) {
-            options += " --join 127.0.0.1:" + nodes.get(0).cluster();
+            options += joining(nodes);
         }
+        return launch(directory, Commands.words(options));
+    }
+
+    @Override
+    public Optional<ProcessBuilder> router(Path directory, List<Ports> nodes, Ports own) {
+        return Optional.of(launch(
+                directory, Commands.words("router" + listeners(own) + membership("router", own) + joining(nodes))));
+    }
+
+    @Override
+    public ProcessBuilder administration(Path directory, List<Ports> nodes, List<String> words) {
+        List<String> all = new ArrayList<>(words);
+        all.addAll(List.of("--uri", "http://127.0.0.1:" + nodes.get(0).management()));
+        return launch(directory, all);
+    }
+
+    @Override
+    public Optional<List<String>> enablingMetrics() {
+        return Optional.empty();
+    }
+
+    private static String listeners(Ports ports) {
+        return " --host 127.0.0.1 --port " + ports.amqp() + " --management-port " + ports.management()
+                + " --prometheus-port " + ports.metrics();
+    }
+
+    private static String membership(String node, Ports ports) {
+        return " --node-name " + node + " --cluster-secret-file secret --cluster-port " + ports.cluster();
+    }
+
+    private static String joining(List<Ports> nodes) {
+        return " --join 127.0.0.1:" + nodes.get(0).cluster();
+    }
+
+    private ProcessBuilder launch(Path directory, List<String> words) {
         List<String> command = new ArrayList<>(List.of(launcher.toString()));
-        command.addAll(Commands.words(options));
+        command.addAll(words);
         return new ProcessBuilder(command).directory(directory.toFile());
     }
 

@@ -20,8 +20,9 @@ import java.util.concurrent.Semaphore;
 
 /** A benchmark that imports thousands of queues, all bound to one ring, into a new cluster of three nodes. */
 record ManyQueues(String type, int count) implements Trial.Script {
+    static final String RING = "ring";
+
     private static final String QUORUM = "quorum";
-    private static final String RING = "ring";
     private static final int UNCONFIRMED = 2_000;
     private static final int RESEND_MILLIS = 100;
 
@@ -40,7 +41,7 @@ record ManyQueues(String type, int count) implements Trial.Script {
         Broker broker = trial.broker;
         Node first = broker.node(1);
         List<String> queues = new Topology(RING, count).names();
-        String definitions = definitions(queues);
+        String definitions = definitions(type, queues);
         Replicas.awaitNodes(broker);
         try {
             trial.time(Figure.IMPORT, () -> {
@@ -58,7 +59,7 @@ record ManyQueues(String type, int count) implements Trial.Script {
         }
     }
 
-    private String definitions(List<String> names) {
+    static String definitions(String type, List<String> names) {
         Map<String, String> arguments = Map.of("x-queue-type", type, "x-queue-leader-locator", "balanced");
         List<Map<String, Object>> queues = new ArrayList<>();
         List<Map<String, Object>> bindings = new ArrayList<>();
@@ -81,7 +82,7 @@ record ManyQueues(String type, int count) implements Trial.Script {
     }
 
     /** Publishes a persistent message to each queue, and returns when all are confirmed. */
-    private static void publishToAll(Node node, List<String> queues) throws Exception {
+    static void publishToAll(Node node, List<String> queues) throws Exception {
         try (Connection connection = node.connect()) {
             List<String> left = publish(connection.createChannel(), queues);
             while (!left.isEmpty()) {

@@ -1,19 +1,14 @@
 package io.jumpmq.bench.suite;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,8 +18,6 @@ import java.util.stream.Stream;
 /** One node of a broker: a process and its descendants. */
 public final class Node {
     private static final int TIMEOUT_MILLIS = 60_000;
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     public final Ports ports;
     private final ProcessBuilder command;
@@ -86,9 +79,13 @@ public final class Node {
 
     /** The body of the answer to an HTTP request. */
     public String get(int port, String path) throws IOException, InterruptedException {
-        HttpRequest request =
-                request(port, path).timeout(Duration.ofMillis(TIMEOUT_MILLIS)).build();
-        return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        Endpoint endpoint = Endpoint.plain(port);
+        HttpRequest request = endpoint.request(path)
+                .timeout(Duration.ofMillis(TIMEOUT_MILLIS))
+                .build();
+        return endpoint.client()
+                .send(request, HttpResponse.BodyHandlers.ofString())
+                .body();
     }
 
     /** Sends JSON to the management API. The caller limits the wait. */
@@ -98,19 +95,7 @@ public final class Node {
 
     /** As {@link #post}, with any method. */
     void send(String method, String path, String json) throws IOException, InterruptedException {
-        HttpRequest request = request(ports.management(), path)
-                .header("Content-Type", "application/json")
-                .method(method, HttpRequest.BodyPublishers.ofString(json))
-                .build();
-        HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
-        if (response.statusCode() / 100 != 2) {
-            throw new IOException(path + " answered " + response.statusCode() + ": " + response.body());
-        }
-    }
-
-    private static HttpRequest.Builder request(int port, String path) {
-        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)));
+        Endpoint.plain(ports.management()).send(method, path, json);
     }
 
     public long pid() {

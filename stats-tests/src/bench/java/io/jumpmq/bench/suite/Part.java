@@ -20,6 +20,7 @@ enum Part {
     SCALE(Growth.SMALL, Growth.LARGE),
     QUEUES(RabbitMq.NAME, JumpMq.NAME),
     CONNECTIONS(RabbitMq.NAME, JumpMq.NAME),
+    INTERFACES(RabbitMq.NAME, JumpMq.NAME),
     LARGE(RabbitMq.NAME, JumpMq.NAME),
     VERIFY(LargeMessages.TLS, LargeMessages.VERIFY_PEER),
     LINKS(LargeMessages.PLAIN_LINKS, LargeMessages.TLS_LINKS);
@@ -45,6 +46,7 @@ enum Part {
             case SCALE -> Growth.measure(recorder);
             case QUEUES -> ManyQueues.measure(recorder);
             case CONNECTIONS -> ManyConnections.measure(recorder);
+            case INTERFACES -> Interfaces.measure(recorder);
             case LARGE -> LargeMessages.besideRabbitMq(recorder);
             case VERIFY -> LargeMessages.verifyPeer(recorder);
             case LINKS -> LargeMessages.links(recorder);
@@ -69,6 +71,7 @@ enum Part {
                         "New brokers; %d s idle; a limit of %d s per step",
                         this == QUEUES ? Settings.idle().toSeconds() : Settings.seconds(),
                         Settings.stepLimit().toSeconds());
+            case INTERFACES -> String.format("New brokers for each size; %d s per row", Settings.seconds());
             case BACKLOG -> "Half a backlog of each type as warm-up";
             case COLD -> "A tenth of a backlog as warm-up";
             case COSTLY -> "One short load as warm-up";

@@ -5,8 +5,8 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** The loopback ports of one node. */
-public record Ports(int amqp, int amqps, int management, int metrics, int cluster) {
+/** The loopback ports of one node. Only the first node of RabbitMQ runs a port mapper. */
+public record Ports(int amqp, int amqps, int management, int https, int metrics, int cluster, int portMapper) {
     /** The first port of the range. The range ends where Linux's ephemeral ports begin. */
     private static final int FIRST = Settings.firstPort();
 
@@ -14,7 +14,7 @@ public record Ports(int amqp, int amqps, int management, int metrics, int cluste
     private static int tried;
 
     static Ports free() throws IOException {
-        return new Ports(next(), next(), next(), next(), next());
+        return new Ports(next(), next(), next(), next(), next(), next(), next());
     }
 
     static synchronized int next() throws IOException {

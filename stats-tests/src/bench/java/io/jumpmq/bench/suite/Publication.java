@@ -5,6 +5,7 @@ import io.jumpmq.bench.report.JobChart;
 import io.jumpmq.bench.report.Page;
 import io.jumpmq.bench.report.Results;
 import io.jumpmq.bench.report.Row;
+import io.jumpmq.bench.report.SizeTable;
 import io.jumpmq.bench.report.Table;
 import io.jumpmq.bench.report.ThreadTable;
 import java.io.IOException;
@@ -32,7 +33,9 @@ final class Publication {
             if (Files.exists(part.file())) {
                 Results results = Results.parse(Files.readAllLines(part.file()));
                 Table table = new Table(results, part.reference, part.subject);
-                String section = table.markdown() + new ThreadTable(results).markdown();
+                String section = part == Part.INTERFACES
+                        ? new SizeTable(table).markdown()
+                        : table.markdown() + new ThreadTable(results).markdown();
                 if (part == Part.JOB) {
                     section = jobChart(table) + section;
                 } else if (part.isInChart()) {

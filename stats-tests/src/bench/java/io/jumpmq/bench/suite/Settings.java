@@ -3,6 +3,7 @@ package io.jumpmq.bench.suite;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -47,6 +48,16 @@ public final class Settings {
 
     static List<Integer> classicQueues() {
         return counts("CLASSIC_QUEUES");
+    }
+
+    static List<Integer> listedQueues() {
+        return counts("LISTED_QUEUES");
+    }
+
+    static List<Interfaces.Setup> setups() {
+        return words("SETUPS")
+                .map(word -> Interfaces.Setup.valueOf(word.toUpperCase(Locale.ROOT)))
+                .toList();
     }
 
     static List<Integer> connections() {

@@ -46,6 +46,35 @@ class ReportTest {
     }
 
     @Test
+    void aTableOfSizesHasOneLineForEachOperation() {
+        Results results = Results.parse(List.of(
+                "# On a test machine.",
+                "1\tOld\t" + SizeTable.workload(60, "list") + "\tCPU=10.000",
+                "1\tOld\t" + SizeTable.workload(60, "TLS: list") + "\tCPU=10.000",
+                "1\tOld\t" + SizeTable.workload(60, "memory") + "\tRESIDENT=10.000",
+                "1\tNew\t" + SizeTable.workload(60, "list") + "\tCPU=5.000",
+                "1\tNew\t" + SizeTable.workload(60, "TLS: list") + "\tCPU=7.000",
+                "1\tNew\t" + SizeTable.workload(60, "memory") + "\tRESIDENT=1.000",
+                "1\tOld\t" + SizeTable.workload(6_000, "list") + "\tCPU=100.000",
+                "1\tNew\t" + SizeTable.workload(6_000, "list") + "\tCPU=200.000",
+                "1\tNew\t" + SizeTable.workload(6_000, "TLS: list") + "\tFAILED"));
+
+        assertThat(new SizeTable(new Table(results, "Old", "New")).markdown()).isEqualTo("""
+                Medians of 1 round. On a test machine.
+
+                | Operation | 60 queues: Old | New | Ratio | 6,000 queues: Old | New | Ratio |
+                |---|--:|--:|--:|--:|--:|--:|
+                | list | 10 | 5 | 0.5 | 100 | 200 | 2 |
+                | TLS: list | 10 | 7 | 0.7 |  |  |  |
+                | memory | 10 | 1 | 0.1 |  |  |  |
+
+                Ratios of CPU time: 3 in all, 1 at most 0.5, and 1 above 1.
+
+                **Failed** in round 1 for New: 6,000 queues: TLS: list.
+                """);
+    }
+
+    @Test
     void aTableComputesRatiosPerRoundAndNamesFailedRounds() {
         assertThat(table.markdown()).isEqualTo("""
                 Medians of 3 rounds. On a test machine.
