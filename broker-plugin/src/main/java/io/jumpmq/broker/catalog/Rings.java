@@ -337,7 +337,7 @@ public final class Rings {
         return List.of(restored(vhost, exchange, after));
     }
 
-    private static Change restored(VirtualHost vhost, ExchangeRecord exchange, RingState<RingMember> ring) {
+    static Change restored(VirtualHost vhost, ExchangeRecord exchange, RingState<RingMember> ring) {
         return new Change.RingRestored(
                 vhost.name(), exchange.name(), RingSnapshot.encode(ring, ConsistentHashRouter.codec(vhost.names())));
     }

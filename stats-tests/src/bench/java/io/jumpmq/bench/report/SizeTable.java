@@ -26,8 +26,8 @@ public record SizeTable(Table table) {
             operations.computeIfAbsent(name[1], key -> new LinkedHashMap<>()).put(name[0], Table.cells(row));
         }
         StringBuilder text = new StringBuilder(table.introduction()).append("\n| Operation |");
-        sizes.forEach(
-                size -> text.append(" " + size + SEPARATOR + table.reference() + " | " + table.subject() + " | Ratio |"));
+        sizes.forEach(size ->
+                text.append(" " + size + SEPARATOR + table.reference() + " | " + table.subject() + " | Ratio |"));
         text.append("\n|---|" + "--:|--:|--:|".repeat(sizes.size()) + "\n");
         operations.forEach((operation, cells) -> {
             text.append("| " + operation + " |");

@@ -8,8 +8,10 @@ import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.ClusterRecord;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.DeletionProtection;
+import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.GroupSize;
 import io.jumpmq.broker.catalog.MemberWeight;
+import io.jumpmq.broker.catalog.NewRings;
 import io.jumpmq.broker.catalog.OperatorWeightRules;
 import io.jumpmq.broker.catalog.Policy;
 import io.jumpmq.broker.catalog.QueueChanges;
@@ -35,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -67,8 +70,14 @@ public final class Decisions implements Command.Visitor<List<Change>> {
      * @throws AmqpException if the command is refused
      */
     public static List<Change> decide(Catalog catalog, Command command, Author author) {
+        return decide(catalog, command, author, ring -> false);
+    }
+
+    /** The same for a command of a batch. It begins no waits on the batch's {@link NewRings}. */
+    public static List<Change> decide(
+            Catalog catalog, Command command, Author author, Predicate<ExchangeRecord> isNew) {
         new ShovelDecisions(catalog).requireKeepsBuffers(command);
-        List<Change> decided = decideForShovel(catalog, command);
+        List<Change> decided = withoutAuthors(catalog, command, isNew);
         List<Change> authors = AuthoredWeightRules.decide(catalog, command, author, decided);
         authors.forEach(ChangeCodec::require);
         return concat(decided, authors);
@@ -93,13 +102,17 @@ public final class Decisions implements Command.Visitor<List<Change>> {
 
     /** As {@link #decide}, but the command may unbind the buffer of a shovel, and records no author. */
     static List<Change> decideForShovel(Catalog catalog, Command command) {
+        return withoutAuthors(catalog, command, ring -> false);
+    }
+
+    private static List<Change> withoutAuthors(Catalog catalog, Command command, Predicate<ExchangeRecord> isNew) {
         if (command instanceof Command.OfReplicas) {
             catalog.cluster().requireReplication();
         }
         Decisions present = new Decisions(catalog);
         List<Change> own = OldEntries.decide(catalog, command, one -> one.accept(present));
         List<Change> decided = RetirementEffects.complete(catalog, own);
-        List<Change> changes = RingWaitDecisions.complete(catalog, decided);
+        List<Change> changes = RingWaitDecisions.complete(catalog, decided, isNew);
         changes.forEach(ChangeCodec::require);
         return changes;
     }

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -79,8 +80,8 @@ final class RingWaitDecisions {
         this.ringWaits = vhost.ringWaits();
     }
 
-    /** Returns a command's changes, followed by the changes of waits that they cause. */
-    static List<Change> complete(Catalog catalog, List<Change> changes) {
+    /** Returns a command's changes, followed by the changes of waits that they cause. A new ring has no keys to move. */
+    static List<Change> complete(Catalog catalog, List<Change> changes, Predicate<ExchangeRecord> isNew) {
         if (!catalog.cluster().has(CatalogFeature.ORDERED_RINGS)) {
             return changes;
         }
@@ -89,7 +90,7 @@ final class RingWaitDecisions {
                 vhost, name -> new RingWaitDecisions(catalog.cluster(), catalog.requireVhost(name)));
         for (Change change : changes) {
             if (change instanceof Change.OfRing ofRing) {
-                in.apply(ofRing.vhost()).draft(ofRing);
+                in.apply(ofRing.vhost()).draft(ofRing, isNew);
             } else if (change instanceof Change.ExchangeDeleted exchange) {
                 in.apply(exchange.vhost()).deleteRing(exchange.name());
             } else if (change instanceof Change.QueueDeleted queue) {
@@ -133,14 +134,14 @@ final class RingWaitDecisions {
         }
     }
 
-    private void draft(Change.OfRing change) {
+    private void draft(Change.OfRing change, Predicate<ExchangeRecord> isNew) {
         if (!(change instanceof Change.BindingAdded)) {
             retired.removeIf(end -> end.exchange().equals(change.exchange()));
         }
         ExchangeRecord exchange = vhost.exchange(change.exchange());
         boolean isReturn = change instanceof Change.BindingAdded added
                 && retired.contains(new Change.RetirementEnded(added.vhost(), added.source(), added.destination()));
-        if (exchange != null && (exchange.ordering() != null || isReturn)) {
+        if (exchange != null && !isNew.test(exchange) && (exchange.ordering() != null || isReturn)) {
             rings.computeIfAbsent(exchange.name(), name -> new RingDraft(vhost, name))
                     .apply(change);
         }

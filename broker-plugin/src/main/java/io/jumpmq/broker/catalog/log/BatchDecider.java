@@ -4,6 +4,8 @@ import io.jumpmq.broker.catalog.Catalog;
 import io.jumpmq.broker.catalog.CatalogObserver;
 import io.jumpmq.broker.catalog.Change;
 import io.jumpmq.broker.catalog.Command;
+import io.jumpmq.broker.catalog.ExchangeRecord;
+import io.jumpmq.broker.catalog.NewRings;
 import io.jumpmq.broker.catalog.Rings;
 import io.jumpmq.broker.catalog.decision.Decisions;
 import io.jumpmq.broker.catalog.decision.ShovelBindings;
@@ -11,6 +13,7 @@ import io.jumpmq.broker.node.Incarnation;
 import io.jumpmq.value.AmqpException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Turns a batch of commands into the changes that take effect together. It changes no state, and runs on the catalog's loop. */
@@ -32,7 +35,7 @@ final class BatchDecider {
      */
     CatalogLog.Decision decide(CatalogLog.Batch batch) {
         List<Command> commands = batch.commands();
-        List<Change> decided = commands.size() == 1 ? decide(catalog, batch, 0) : rehearse(batch);
+        List<Change> decided = commands.size() == 1 ? decide(catalog, batch, 0, ring -> false) : rehearse(batch);
         List<Change> following = ShovelBindings.following(
                 catalog, decided, () -> rebuilt(Excerpt.forBuffers(catalog, decided), decided), node);
         List<Change> changes = following.isEmpty()
@@ -52,10 +55,10 @@ final class BatchDecider {
         return false;
     }
 
-    private List<Change> decide(Catalog by, CatalogLog.Batch batch, int index) {
+    private List<Change> decide(Catalog by, CatalogLog.Batch batch, int index, Predicate<ExchangeRecord> isNew) {
         progress.run();
         try {
-            return Decisions.decide(by, batch.commands().get(index), Authors.of(batch.user()));
+            return Decisions.decide(by, batch.commands().get(index), Authors.of(batch.user()), isNew);
         } catch (AmqpException e) {
             throw new RefusedCommandException(index, e);
         }
@@ -68,13 +71,14 @@ final class BatchDecider {
     private List<Change> rehearse(CatalogLog.Batch batch) {
         List<Command> commands = batch.commands();
         Catalog copy = rebuilt(Excerpt.forCommands(catalog, commands), List.of());
+        NewRings rings = new NewRings(catalog, copy, commands);
         List<Change> all = new ArrayList<>();
         for (int i = 0; i < commands.size(); i++) {
-            List<Change> changes = decide(copy, batch, i);
+            List<Change> changes = decide(copy, batch, i, rings::contains);
             copy.applyAll(changes);
             all.addAll(changes);
         }
-        return all;
+        return rings.combine(all);
     }
 
     /** Returns a copy of the catalog that is built from a snapshot, with these changes applied. */
