@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
@@ -145,6 +146,22 @@ class IgnoredSettingsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"x-member-id, worker", "x-assignment-headers, true"})
+    void theArgumentsOfARingsWorkerAreReportedOnlyWithoutASingleActiveConsumer(String key, String value)
+            throws Exception {
+        try (Connection connection = connect()) {
+            Channel channel = connection.createChannel();
+            channel.queueDeclare(name + "-single", true, false, false, Map.of("x-single-active-consumer", true));
+            channel.basicConsume(name + "-single", false, Map.of(key, value), new DefaultConsumer(channel));
+            assertThat(lines()).isEmpty();
+
+            channel.queueDeclare(name, true, false, false, Map.of());
+            channel.basicConsume(name, false, Map.of(key, value), new DefaultConsumer(channel));
+            assertReported(get("queues").at("/consumer_details/0"), key, "a single active consumer");
+        }
+    }
+
     @Test
     void warningsAboutOneArgumentDoNotSuppressThoseAboutAnother() {
         for (int i = 0; i < 12; i++) {
@@ -183,7 +200,7 @@ class IgnoredSettingsTest {
     }
 
     private List<String> lines() {
-        return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        return log.list.stream().filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN)).map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     private JsonNode get(String kind) {

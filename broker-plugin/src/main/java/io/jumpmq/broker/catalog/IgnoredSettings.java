@@ -138,9 +138,14 @@ public final class IgnoredSettings {
 
     public static List<IgnoredSetting> ofConsumer(QueueRecord queue, FieldTable arguments) {
         return ofArguments(arguments, name -> {
-            boolean namesWorker = name.equals(ConsumerMember.ID) && queue.hasSingleActiveConsumer();
-            boolean isForMembers = ConsumerMember.NAMES.contains(name) && !namesWorker;
-            return isForMembers && !queue.isElastic() ? Fit.ELASTIC.reason() : unsupported(name, CONSUMER_ARGUMENTS);
+            if (queue.isElastic() || !ConsumerMember.NAMES.contains(name)) {
+                return unsupported(name, CONSUMER_ARGUMENTS);
+            } else if (!name.equals(ConsumerMember.ID) && !name.equals(ConsumerMember.HEADERS)) {
+                return Fit.ELASTIC.reason();
+            }
+            return queue.hasSingleActiveConsumer()
+                    ? null
+                    : "it applies only to elastic queues, and to queues with a single active consumer";
         });
     }
 
