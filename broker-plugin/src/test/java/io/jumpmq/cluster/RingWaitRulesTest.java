@@ -86,7 +86,6 @@ class RingWaitRulesTest extends PartlyMovedRing {
         command(RingCatalogCommands.setWeights(List.of("a"), queue -> 5));
         command(RingCatalogCommands.setWeights(List.of("a"), queue -> 4));
         publish("a", "b", "old");
-        connect().get("a");
         run(1_000);
         if (restarts) {
             crash();
@@ -117,6 +116,22 @@ class RingWaitRulesTest extends PartlyMovedRing {
 
         assertStillWaitsAfter(5);
         ack(consume("a", 1), "old");
+        assertEndedInOrder();
+    }
+
+    @Test
+    void aClientThatPollsIsAConsumerWhoseOrderIsKept() throws IOException {
+        start(NOTHING, NOTHING);
+        RingClient poller = connect();
+        poller.get("a");
+        publish("a", "b", "old");
+
+        changeAndPublish();
+
+        assertStillWaitsAfter(10);
+        poller.get("a");
+        run(100);
+        ack(poller, "old");
         assertEndedInOrder();
     }
 

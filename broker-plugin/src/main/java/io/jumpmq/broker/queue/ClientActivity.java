@@ -37,10 +37,6 @@ public final class ClientActivity {
     /** Call it before a queue without consumers gets one. */
     void subscribing(long nowMillis) {
         beginService(nowMillis);
-        isUntouched = false;
-        if (isStoredAsUntouched()) {
-            assembly.parts().storage().states().clear(StateSlot.NO_CONSUMER_YET);
-        }
     }
 
     void polled(long nowMillis) {
@@ -50,9 +46,13 @@ public final class ClientActivity {
 
     private void beginService(long nowMillis) {
         servedSinceMillis = servedMillis(nowMillis) > 0 ? servedSinceMillis : nowMillis;
+        isUntouched = false;
+        if (isStoredAsUntouched()) {
+            assembly.parts().storage().states().clear(StateSlot.NO_CONSUMER_YET);
+        }
     }
 
-    /** Whether it is certain that the queue has never had a consumer, under this leader or an earlier one. */
+    /** Whether it is certain that no client has ever consumed or polled the queue, under this leader or an earlier one. */
     public boolean hasNeverHadConsumer() {
         return isUntouched || isStoredAsUntouched();
     }
