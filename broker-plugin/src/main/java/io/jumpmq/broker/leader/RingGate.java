@@ -15,6 +15,7 @@ import io.jumpmq.broker.runtime.QueueContext;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,10 +41,16 @@ final class RingGate {
     /** The last epoch that both the catalog and the barriers had when the gate was last moved. */
     private long followedEpoch;
 
+    /** The epoch in which the queue last asked for probes of the queues that it awaits. A new wait raises the epoch. */
+    private long probedEpoch;
+
     /** Where the gate holds back all messages, because the catalog does not know their epoch. */
     private long unknownFrom = Backlog.NO_GATE;
 
     private Timer timer = Timer.NONE;
+
+    /** Whether a call of {@link #followNotice} is on its way. */
+    private final AtomicBoolean isNoticePending = new AtomicBoolean();
 
     // Null until the queue has its first barrier.
     private @Nullable AwaitedQueues awaited;
@@ -109,6 +116,19 @@ final class RingGate {
         follow();
     }
 
+    /**
+     * Whether the catalog's loop must send a notice of a change, which must then call {@link #followNotice}. A notice that is on its way
+     * covers later changes too. A queue may wait for hundreds of others, whose waits all end at about the same time.
+     */
+    boolean needsNotice() {
+        return !isNoticePending.getAndSet(true);
+    }
+
+    void followNotice() {
+        isNoticePending.set(false);
+        follow();
+    }
+
     /** Updates the gate from the catalog. */
     void follow() {
         VirtualHost vhost = vhost();
@@ -118,7 +138,9 @@ final class RingGate {
         if (vhost.retirements().of(queue) != null) {
             addBarrier(queue.epoch());
         }
-        if (!vhost.ringWaits().awaitedBy(queue.id()).isEmpty()) {
+        long known = queue.epoch();
+        if (known != probedEpoch && !vhost.ringWaits().awaitedBy(queue.id()).isEmpty()) {
+            probedEpoch = known;
             context.queues().probes().watch(leader.loop(), queue);
         }
         if (barriers.lastEpoch() == 0) {
