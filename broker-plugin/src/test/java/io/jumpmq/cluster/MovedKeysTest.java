@@ -119,6 +119,22 @@ class MovedKeysTest extends PartlyMovedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    void waitingMessagesKeepOnlyAFewMegabytesInMemory(Map<String, Object> kind) throws IOException {
+        startWaits(SINGLE_ACTIVE, kind);
+        RingClient ofB = consume("b", 1);
+        String body = "x".repeat(100_000);
+        for (int count = 0; count < 120; count++) {
+            publish("a", "b", body);
+        }
+        publish("b", "b", "stays");
+
+        assertThat(processAll(ofB)).containsExactly("stays");
+        assertThat(ready("b")).isEqualTo(120);
+        assertThat(node.broker().memory().heldBytes()).isLessThan(5_000_000);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
     void afterACrashStillOnlyTheMovedKeyWaits(Map<String, Object> kind) throws IOException {
         startWaits(kind, kind);
         publish("a", "b", "moved");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.Rings;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.node.NodeId;
@@ -116,7 +117,7 @@ final class OrderedRingStory extends Story {
         return declared == Declared.NOTHING ? 1 : 2;
     }
 
-    /** Takes a queue with a backlog off the ring, and leaves it slow for the next steps. */
+    /** Makes all other queues gain keys from one with a backlog, and leaves that one slow for the next steps. */
     private void probeKeysThatStay() throws IOException {
         finishAll();
         ClusteredNode node = pick(cluster.nodes());
@@ -126,19 +127,23 @@ final class OrderedRingStory extends Story {
         RingClient prober = new RingClient(node.broker(), ++connections);
         allPublishers.add(prober);
         Map<String, String> before = publishProbes(prober, node);
-        cluster.command(node, RingCatalogCommands.setWeights(List.of(slowQueue), queue -> 0));
+        cluster.command(node, RingCatalogCommands.setWeights(QUEUES, queue -> queue.equals(slowQueue) ? 2 : 4));
         Map<String, String> after = publishProbes(prober, node);
         pick(cluster.nodes()).broker().pageOut();
 
         List<String> staying = prober.confirmed.tailMap((long) PROBES, false).values().stream()
                 .filter(message -> before.get(keyOf(message)).equals(after.get(keyOf(message))))
+                .filter(message -> !after.get(keyOf(message)).equals(slowQueue))
                 .toList();
         cluster.await("the keys that have not moved are processed", PROBE_MILLIS, () -> {
             consume();
             return processed.keySet().containsAll(staying);
         });
-        boolean isAwaited = !node.broker().vhost().ringWaits().all().isEmpty();
-        counts.add("keys that stayed during a wait", isAwaited ? staying.size() : 0);
+        VirtualHost vhost = node.broker().vhost();
+        staying.stream()
+                .map(message -> vhost.queue(after.get(keyOf(message))))
+                .filter(queue -> !vhost.ringWaits().awaitedBy(queue.id()).isEmpty())
+                .forEach(queue -> counts.add("keys that stayed during a wait"));
     }
 
     /** Publishes a message for each of the same keys, and returns the queues of those. */
