@@ -2,6 +2,7 @@ package io.jumpmq.cli.ring;
 
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.ring.RingChange;
+import io.jumpmq.ring.hash.HashAlgorithm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -42,6 +43,11 @@ final class RingImportCommand implements Callable<Integer> {
         LiveRing ring = broker.ringToChange(RingArguments.given(exchange));
         PinnedRing wanted = RingFile.readWithPins(RingArguments.given(file));
         RingChange<String> change = new RingChange<>(ring.state(), wanted.state());
-        return replacement.run(ring, change, wanted.pins(), ring.health(change), console);
+        RingHealth health = ring.health(change);
+        // Until a migrated ring is used, its keys are where RabbitMQ has put them, and not where its bindings would.
+        boolean isMigration = wanted.state().algorithm() == HashAlgorithm.RABBITMQ && health.isUnused();
+        return isMigration
+                ? replacement.runOnUnusedRing(ring, change, wanted.pins(), console)
+                : replacement.run(ring, change, wanted.pins(), health, console);
     }
 }

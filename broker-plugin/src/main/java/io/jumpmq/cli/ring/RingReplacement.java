@@ -37,10 +37,28 @@ final class RingReplacement {
                 () -> ring.health(change).forecast(change))) {
             return ExitCodes.NO;
         }
+        return replace(ring, change, pins, traffic.movesPausedKeys(), console);
+    }
+
+    /** Applies the change to a ring that has placed no key yet, so there is nothing to preview or to confirm. */
+    int runOnUnusedRing(LiveRing ring, RingChange<String> change, Map<String, Integer> pins, Console console)
+            throws IOException {
+        console.print("The ring is not in use yet, so no key moves. Each key gets the same queue as in the file.\n"
+                + RingReport.pins(RingReport.PINNED_AFTERWARDS, pins));
+        return dryRun ? ExitCodes.OK : replace(ring, change, pins, false, console);
+    }
+
+    private static int replace(
+            LiveRing ring,
+            RingChange<String> change,
+            Map<String, Integer> pins,
+            boolean movesPausedKeys,
+            Console console)
+            throws IOException {
         ring.restore(
                 Json.MAPPER.readTree(RingFile.text(new PinnedRing(change.after(), pins))),
                 change.before().epoch(),
-                traffic.movesPausedKeys());
+                movesPausedKeys);
         console.print("Done: epoch " + ring.state().epoch() + ".\n");
         return ExitCodes.OK;
     }

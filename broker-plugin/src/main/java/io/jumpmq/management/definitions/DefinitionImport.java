@@ -84,6 +84,7 @@ final class DefinitionImport {
         vhosts.compareWithExported(document);
         vhosts.compareWithParameter(document);
         plan.carryOut(plan.isStartup() ? Authors.STARTUP : user);
+        queues.warnOfLostDeliveryLimit();
         if (plan.applies()) {
             plan.report().log();
         } else {

@@ -24,6 +24,7 @@ final class ImportPlan {
     private final @Nullable StartupFiles startup;
     private final boolean isJumpMqExport;
     private final boolean isRabbitMqExport;
+    private final boolean isRabbitMq4Export;
     private final ImportReport report = new ImportReport();
 
     /** The added elements, in the file's order. */
@@ -58,6 +59,8 @@ final class ImportPlan {
         this.isJumpMqExport = DefinitionExport.PRODUCT.equals(
                 document.node().path("product_name").textValue());
         this.isRabbitMqExport = !isJumpMqExport && (document.has("rabbit_version") || document.has("rabbitmq_version"));
+        this.isRabbitMq4Export = isRabbitMqExport
+                && document.node().path("rabbit_version").asText().startsWith("4.");
     }
 
     Node node() {
@@ -98,6 +101,10 @@ final class ImportPlan {
 
     boolean isRabbitMqExport() {
         return isRabbitMqExport;
+    }
+
+    boolean isRabbitMq4Export() {
+        return isRabbitMq4Export;
     }
 
     boolean isJumpMqExport() {

@@ -17,8 +17,11 @@ import io.jumpmq.management.api.parameters.MissingReplicas;
 import io.jumpmq.management.http.Fields;
 import io.jumpmq.value.FieldTable;
 import io.jumpmq.value.LongString;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Imports queues. RabbitMQ's exports state a queue's type twice: as a field, and as an argument, which decides. */
@@ -26,11 +29,18 @@ final class QueueImport {
     static final String STREAM = "stream";
     private static final String CLASSIC = "classic";
     private static final String QUORUM = "quorum";
+    private static final String NO_DEFAULT_LIMIT = "RabbitMQ 4 stops redelivering a quorum queue's message at a default"
+            + " delivery limit of 20, but JumpMQ has no default limit, so a message that always fails is redelivered for"
+            + " ever. To keep the limit, set jumpmq.quorum_queue.default_delivery_limit = 20 on all nodes, or add"
+            + " delivery-limit to the queues' policies. Imported quorum queues without a limit: ";
 
     private final ImportPlan plan;
     private final VhostImport vhosts;
     private final PolicyImport policies;
     private final ExportedBuffers buffers;
+
+    /** The file's queues that the broker did not have. */
+    private final Set<ObjectName> created = new HashSet<>();
 
     QueueImport(ImportPlan plan, VhostImport vhosts, PolicyImport policies, ExportedBuffers buffers) {
         this.plan = plan;
@@ -78,6 +88,9 @@ final class QueueImport {
                 arguments,
                 plan.node().broker().operator());
         plan.declare(queue);
+        if (existing == null) {
+            created.add(queue);
+        }
         if (element.keepIfDifferent(queue, DefinitionDifferences.of(declare))) {
             plan.add(element, queue); // Its weights and overrides still apply.
         } else {
@@ -94,6 +107,26 @@ final class QueueImport {
         element.warnAfterwards(now -> Optional.ofNullable(now.queue(queue.name()))
                 .filter(imported -> !policies.warnsOfAtMostOnce(imported))
                 .flatMap(AtMostOnceWarning::of));
+    }
+
+    /** Warns once if new queues lose RabbitMQ 4's default delivery limit. Their policies must be in effect by now. */
+    void warnOfLostDeliveryLimit() {
+        if (!plan.isRabbitMq4Export() || plan.node().broker().queues().defaultDeliveryLimit() < Integer.MAX_VALUE) {
+            return;
+        }
+        long unlimited = created.stream()
+                .flatMap(queue -> Stream.ofNullable(plan.catalog().vhost(queue.vhost()))
+                        .flatMap(vhost -> Stream.ofNullable(vhost.queue(queue.name()))))
+                .map(QueueRecord::settings)
+                .filter(settings ->
+                        settings.quorum() && settings.deliveryLimit().isEmpty())
+                .count();
+        if (unlimited > 0) {
+            plan.report()
+                    .warn(
+                            new ImportReport.Item("queues", "queues", null, "section 'queues'"),
+                            NO_DEFAULT_LIMIT + unlimited);
+        }
     }
 
     /**

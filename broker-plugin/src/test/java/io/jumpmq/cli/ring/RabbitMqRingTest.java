@@ -5,8 +5,10 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
 import io.jumpmq.cli.common.Json;
+import io.jumpmq.management.Api;
 import io.jumpmq.text.Amounts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -36,6 +38,36 @@ class RabbitMqRingTest {
         assertThat(Amounts.percent(
                         Json.MAPPER.readTree(json).at("/rabbitmq/moved").asDouble()))
                 .isEqualTo(there);
+    }
+
+    @Test
+    void importingRabbitMqsRingMovesNoKeyUntilTheRingIsInUse(@TempDir Path folder) throws Exception {
+        String state = "{\"result\": \"ok\", \"buckets\": {\"0\": \"%s\", \"1\": \"%s\"}}";
+        String first = Files.writeString(folder.resolve("first"), state.formatted("b", "a"))
+                .toString();
+        String second = Files.writeString(folder.resolve("second"), state.formatted("a", "b"))
+                .toString();
+        try (JumpMq broker = JumpMq.builder().port(-1).management(0).start()) {
+            Api api = Api.of(broker);
+            api.post("definitions/%2f", """
+                    {"exchanges": [{"name": "r", "type": "x-consistent-hash", "arguments": {"hash-algorithm": "rabbitmq"}}],
+                     "queues": [{"name": "a"}, {"name": "b"}],
+                     "bindings": [{"source": "r", "destination": "a", "routing_key": "1"},
+                                  {"source": "r", "destination": "b", "routing_key": "1"}]}
+                    """).expect(204);
+            String uri = "--uri=http://127.0.0.1:" + broker.managementPort();
+
+            assertThat(CommandLineRun.of("ring", "import", "r", first, uri).out())
+                    .contains("no key moves", "Done")
+                    .doesNotContain("WARNING");
+
+            api.post("exchanges/%2f/r/publish", """
+                    {"routing_key": "k", "payload": "", "payload_encoding": "string", "properties": {}}
+                    """).expect(200);
+            CommandLineRun inUse = CommandLineRun.of("ring", "import", "r", second, uri);
+            assertThat(inUse.out()).contains("100.0% of all keys move");
+            assertThat(inUse.code()).isEqualTo(2);
+        }
     }
 
     @Test

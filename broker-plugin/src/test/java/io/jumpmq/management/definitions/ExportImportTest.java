@@ -205,6 +205,36 @@ class ExportImportTest {
     }
 
     @Test
+    void newQuorumQueuesOfRabbitMq4WithoutADeliveryLimitGetOneWarning() {
+        String file = """
+                {"rabbit_version": "%1$s",
+                 "policies": [{"name": "limit", "pattern": "^by-policy", "definition": {"delivery-limit": 5}}],
+                 "queues": [{"name": "a%1$s", "type": "quorum"}, {"name": "b%1$s", "type": "quorum"},
+                            {"name": "classic%1$s"}, {"name": "by-policy%1$s", "type": "quorum"},
+                            {"name": "own%1$s", "type": "quorum", "arguments": {"x-delivery-limit": -1}}]}
+                """;
+        try (JumpMq broker = start()) {
+            Api api = Api.of(broker);
+
+            JsonNode report = api.post("definitions/%2f", file.formatted("4.2.5"))
+                    .expect(200)
+                    .json();
+
+            assertThat(report.path("warnings").findValuesAsText("reason"))
+                    .singleElement()
+                    .asString()
+                    .contains("jumpmq.quorum_queue.default_delivery_limit = 20")
+                    .endsWith("without a limit: 2");
+            api.post("definitions/%2f", file.formatted("4.2.5")).expect(204);
+            api.post("definitions/%2f", file.formatted("3.13.7")).expect(204);
+        }
+        try (JumpMq broker =
+                JumpMq.builder().port(-1).management(0).defaultDeliveryLimit(20).start()) {
+            Api.of(broker).post("definitions/%2f", file.formatted("4.2.5")).expect(204);
+        }
+    }
+
+    @Test
     void invalidArgumentsThatAnEarlierReleaseStoredAreLeftOut() {
         String sections = """
                 "queues": [{"name": "q", "arguments": {"x-deduplication-window": "1m", "x-max-length": 5}}],
