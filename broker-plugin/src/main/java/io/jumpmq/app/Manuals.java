@@ -4,7 +4,6 @@ import io.jumpmq.cli.JumpMqCommand;
 import io.jumpmq.cli.common.Console;
 import io.jumpmq.cli.manual.CommandHelp;
 import io.jumpmq.cli.manual.ManPages;
-import io.jumpmq.cli.manual.MarkdownReference;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +11,7 @@ import java.util.Map;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 
-/** A build step: writes the man pages, the shell completion script and the command reference into a directory. */
+/** A build step: writes the man pages and the shell completion script into a directory. */
 final class Manuals {
     private Manuals() {}
 
@@ -34,6 +33,5 @@ final class Manuals {
         String completion = AutoComplete.bash(help.name(), commands).replaceFirst("^#!.*\n", "");
         Files.writeString(
                 Files.createDirectories(directory.resolve("completion")).resolve(help.name()), completion);
-        Files.writeString(directory.resolve("cli-reference.md"), MarkdownReference.of(help));
     }
 }

@@ -32,11 +32,6 @@ public record CommandHelp(
         List<String> footer,
         List<CommandHelp> subcommands) {
 
-    static final String ARGUMENTS = "Arguments";
-    static final String OPTIONS = "Options";
-    static final String COMMANDS = "Commands";
-    static final String EXIT_CODES = "Exit codes";
-
     /** A titled list of definitions. */
     public record Table(String title, List<Row> rows) {}
 
@@ -54,15 +49,15 @@ public record CommandHelp(
                 .toList();
         List<String> description = lines(spec.usageMessage().description());
         List<Table> tables = List.of(
-                new Table(ARGUMENTS, arguments(spec)),
-                new Table(OPTIONS, options(spec)),
+                new Table("Arguments", arguments(spec)),
+                new Table("Options", options(spec)),
                 new Table("Verbs", rows(spec.userObject() instanceof VerbCommand verbs ? verbs.verbs() : Map.of())),
                 new Table(
-                        COMMANDS,
+                        "Commands",
                         subcommands.stream()
                                 .map(subcommand -> new Row(subcommand.name, subcommand.summary))
                                 .toList()),
-                new Table(EXIT_CODES, rows(spec.usageMessage().exitCodeList())));
+                new Table("Exit codes", rows(spec.usageMessage().exitCodeList())));
         return new CommandHelp(
                 spec.qualifiedName(),
                 synopsis(spec),

@@ -1,4 +1,4 @@
-/** Renders the help of all commands as man pages and as a Markdown reference. */
+/** Renders the help of all commands as man pages. */
 @NullMarked
 package io.jumpmq.cli.manual;
 
