@@ -16,9 +16,9 @@ public class RingConsumer {
     }
 
     static void join(Channel channel, String queue) throws Exception {
+        Map<String, Object> arguments = Map.of("x-queue-type", "quorum", "x-single-active-consumer", true);
         channel.exchangeDeclare("payments", "x-consistent-hash", true);
-        channel.queueDeclare(
-                queue, true, false, false, Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+        channel.queueDeclare(queue, true, false, false, arguments);
         channel.queueBind(queue, "payments", "100"); // The binding key is the weight.
     }
 
@@ -55,8 +55,8 @@ public class RingConsumer {
             factory.useSslProtocol(SSLContext.getDefault());
             factory.enableHostnameVerification();
         }
-        factory.setAutomaticRecoveryEnabled(
-                false); // The loop below reconnects, and also after a cancel or a failed handler.
+        // The loop below reconnects, and also after a cancel or a failed handler.
+        factory.setAutomaticRecoveryEnabled(false);
         factory.setChannelRpcTimeout(30_000);
         boolean hasJoined = false;
         for (int attempt = 0; ; attempt++) {
@@ -64,8 +64,8 @@ public class RingConsumer {
             // Closing the connection returns the unacknowledged messages to the queue, in their order.
             try (Connection connection = factory.newConnection(args[0] + " consumer")) {
                 Channel channel = connection.createChannel();
-                if (!hasJoined) { // Join only once, so that a reconnect does not bring back a queue that an operator
-                                  // has removed.
+                // Join only once, so that a reconnect does not bring back a queue that an operator has removed.
+                if (!hasJoined) {
                     join(channel, args[0]);
                     hasJoined = true;
                 }

@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
-import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -21,18 +20,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
+import org.apache.commons.io.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the programs that docs/elastic/worker-node.md shows, and checks the order of each customer's events. */
+/** Runs the programs in docs/examples/amqplib, and checks the order of each customer's events. */
 @Tag("slow")
 class AmqplibPageTest {
-    private static final Path DOCS = Path.of("..", "docs");
-    private static final Pattern PROGRAM = Pattern.compile("(?s)```js\n(// (\\S+)\n.*?)```");
+    private static final Path PROGRAMS = Path.of("..", "docs", "examples", "amqplib");
     private static final String QUEUE = "queues/%2F/jobs";
     private static final int CUSTOMERS = 100;
 
@@ -67,24 +65,14 @@ class AmqplibPageTest {
     private String uris = broker.uri();
 
     @BeforeEach
-    void copyProgramsFromThePage() throws IOException {
-        for (Map.Entry<String, String> program : programs().entrySet()) {
-            Files.writeString(folder.resolve(program.getKey()), program.getValue());
-        }
+    void copyPrograms() throws IOException {
+        FileUtils.copyDirectory(PROGRAMS.toFile(), folder.toFile());
     }
 
     @AfterEach
     void stop() {
         processes.forEach(process -> process.destroyForcibly().onExit().join());
         broker.close();
-    }
-
-    @Test
-    void thePageShowsTheFilesOfTheExample() throws IOException {
-        assertThat(programs())
-                .containsOnlyKeys("connect.js", "work.js", "handle.js", "publish.js")
-                .allSatisfy((name, text) ->
-                        assertThat(DOCS.resolve("examples/amqplib/" + name)).hasContent(text));
     }
 
     @Test
@@ -140,12 +128,6 @@ class AmqplibPageTest {
         publish("created");
 
         awaitError("ACCESS");
-    }
-
-    private static Map<String, String> programs() throws IOException {
-        return PROGRAM.matcher(Files.readString(DOCS.resolve("elastic/worker-node.md")))
-                .results()
-                .collect(toMap(program -> program.group(2), program -> program.group(1)));
     }
 
     /** Starts a program. All workers append to one file, so its lines are in the order of processing. */

@@ -30,6 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 class MigrationFromRabbitMq {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?m)(^    .*\n\n?)+");
     private static final String TOOLS = System.getProperty("rabbitmq.tools");
+
+    /** JumpMQ's scripts with RabbitMQ's command names. They come first in PATH, as after a tarball's installation. */
+    private static final Path SCRIPTS = Path.of("src/main/scripts").toAbsolutePath();
+
     private static final int BACKLOG_ROUNDS = 50;
     private static final int TIMEOUT_MINUTES = 5;
 
@@ -45,6 +49,10 @@ class MigrationFromRabbitMq {
     private Path folder;
 
     private final Queue<String> blocks = new ArrayDeque<>();
+
+    /** Each block runs in a new shell, which repeats the earlier blocks' exports. */
+    private final StringBuilder exports = new StringBuilder();
+
     private Api rabbit;
     private JumpMq jumpMq;
 
@@ -94,10 +102,12 @@ class MigrationFromRabbitMq {
 
             run(next("export_definitions"));
             dropOtherTestsDefinitions(folder.resolve("rabbit.json"));
-            run(next("hash-algorithm"));
-            assertThat(run(next("ring import")))
+            assertThat(run(next("hash-algorithm"))).contains("default_delivery_limit = 20");
+            String digest = ring().path("digest").asText();
+            assertThat(run(next("ring import"))).contains("no key moves").doesNotContain("WARNING");
+            assertThat(ring().path("digest").asText())
                     .as("the definitions alone give another ring")
-                    .contains("keys move");
+                    .isNotEqualTo(digest);
             run(next("rabbitmq_shovel"));
 
             clients.stopConsumers();
@@ -110,17 +120,33 @@ class MigrationFromRabbitMq {
             clients.publish(BACKLOG_ROUNDS);
             clients.stopPublisher();
             run(next("list_queues"));
+            String raiseWeights = next("ring set"); // It moves keys, so it runs after the ledger is checked.
             clients.startPublisher(jumpMq.uri());
             clients.publish(1);
 
             run(next("parameters/shovel"));
             clients.stopPublisher();
             clients.awaitProcessed();
+
+            // The rest of the way back.
+            clients.stopConsumers();
+            clients.startConsumers(TestedBroker.uri(), "RabbitMQ");
+            clients.startPublisher(TestedBroker.uri());
+            clients.publish(1);
+            clients.stopPublisher();
+            clients.awaitProcessed();
             clients.assertLedger("RabbitMQ", "JumpMQ by shovel", "JumpMQ");
+
+            run(raiseWeights);
+            assertThat(ring().path("pins").findValuesAsText("weight")).containsExactlyInAnyOrder("700", "200", "500");
         }
         assertThat(blocks).as("commands that were not run").isEmpty();
         assertThat(rabbit.get("parameters").expect(200).text()).doesNotContain("moved.");
         assertThat(Api.of(jumpMq).get("definitions").expect(200).text()).doesNotContain("moved.", "shovel");
+    }
+
+    private JsonNode ring() {
+        return Api.of(jumpMq).get("rings/shop/orders").expect(200).json();
     }
 
     /** The guide's next block of commands, which must mention {@code word}. */
@@ -130,16 +156,19 @@ class MigrationFromRabbitMq {
     }
 
     private String run(String block) throws Exception {
-        String script = block.replace("jumpmq.example:5672", "127.0.0.1:" + jumpMq.port())
+        String script = (exports + block)
+                .replace("/usr/sbin", TOOLS)
+                .replace("jumpmq.example:5672", "127.0.0.1:" + jumpMq.port())
                 .replace("localhost:15672", TestedBroker.managementUri())
                 .replace("jumpmq.example:15672", "127.0.0.1:" + jumpMq.managementPort());
+        block.lines().filter(line -> line.startsWith("    export ")).forEach(line -> exports.append(line + "\n"));
         Path output = folder.resolve("output");
         ProcessBuilder shell = new ProcessBuilder("bash", "-e", "-o", "pipefail", "-c", JUMPMQ + script)
                 .directory(folder.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        shell.environment().put("PATH", TOOLS + File.pathSeparator + System.getenv("PATH"));
+        shell.environment().put("PATH", SCRIPTS + File.pathSeparator + System.getenv("PATH"));
         shell.environment()
                 .put(
                         "JAVA",

@@ -36,6 +36,7 @@ class ReadmeIT {
     private static final List<String> PAGES = List.of(
             "exchange-core/README.md",
             "docs/ring/publishing.md",
+            "docs/reference/uniformity.md",
             "docs/reference/queues.md",
             "docs/reference/ring-file.md",
             "docs/start/install.md",

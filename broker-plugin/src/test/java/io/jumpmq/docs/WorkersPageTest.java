@@ -24,26 +24,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import org.apache.commons.io.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the workers that the manual prints against a service that refuses one job, and takes long for others. */
+/** Runs the workers of docs/examples against a service that refuses one job, and takes long for others. */
 class WorkersPageTest {
-    private static final Path DOCS = Path.of("..", "docs");
-    private static final Pattern PROGRAM = Pattern.compile("(?s)```\\w+\\n((?://|#) (\\S+)\\n.*?)```");
+    private static final Path EXAMPLES = Path.of("..", "docs", "examples");
     private static final String TIMEOUT_MILLIS = "6000";
 
     /** A worker extends its job after a third of this time, so a busy machine may delay it by 12 s. */
@@ -76,29 +72,6 @@ class WorkersPageTest {
         }
         threads.shutdown();
         broker.close();
-    }
-
-    private static Map<String, String> programs(String page) throws IOException {
-        return PROGRAM.matcher(Files.readString(DOCS.resolve(page)))
-                .results()
-                .collect(Collectors.toMap(found -> found.group(2), found -> found.group(1)));
-    }
-
-    private static Map<String, String> workers() throws IOException {
-        Map<String, String> all = new HashMap<>();
-        for (String page : List.of("elastic/worker-python.md", "elastic/worker-java.md", "elastic/worker-spring.md")) {
-            all.putAll(programs(page));
-        }
-        return all;
-    }
-
-    @Test
-    void thePagesShowTheFilesOfTheExamples() throws IOException {
-        assertThat(workers())
-                .containsOnlyKeys("worker.py", "Worker.java", "SpringWorker.java", "publish.py", "Publish.java")
-                .allSatisfy((name, text) -> assertThat(DOCS.resolve(
-                                (name.contains("ublish") ? "examples/tutorial/" : "examples/workers/") + name))
-                        .hasContent(text));
     }
 
     @Tag("slow")
@@ -157,7 +130,7 @@ class WorkersPageTest {
         channel.queueDeclare("jobs", true, false, false, Map.of("x-queue-type", "elastic", "x-max-length", 2));
         channel.queueBind("jobs", "jobs", "");
         List<String> keys = List.of("a.1", "a.2", "a.3", "a.4", "a.5");
-        Files.writeString(folder.resolve(program), workers().get(program));
+        Files.copy(EXAMPLES.resolve("tutorial").resolve(program), folder.resolve(program));
         Path output = folder.resolve("output");
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(command(program)))
                 .directory(folder.toFile())
@@ -209,12 +182,10 @@ class WorkersPageTest {
         service.setExecutor(threads);
         service.start();
         opened.add(() -> service.stop(0));
-        Map<String, String> files = workers();
-        files.putAll(programs("elastic/worker-node.md"));
-        files.put("handle.js", NODE_HANDLER);
-        for (Map.Entry<String, String> file : files.entrySet()) {
-            Files.writeString(folder.resolve(file.getKey()), file.getValue());
+        for (String examples : List.of("workers", "amqplib")) {
+            FileUtils.copyDirectory(EXAMPLES.resolve(examples).toFile(), folder.toFile());
         }
+        Files.writeString(folder.resolve("handle.js"), NODE_HANDLER);
         ProcessBuilder builder = new ProcessBuilder(command(program))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)

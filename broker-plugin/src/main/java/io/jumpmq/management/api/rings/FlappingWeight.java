@@ -100,7 +100,7 @@ public record FlappingWeight(ExchangeRecord ring, List<Flap> flaps) {
 
     private String advice() {
         return "Let all applications bind with one weight, which ends this within a day. A client may also repeat its"
-                + " earlier binds when it reconnects: let it unbind the earlier key, as docs/ring/weights.md shows."
+                + " earlier binds when it reconnects: let it unbind the earlier key, as docs/reference/rings.md shows."
                 + " Or pin the right weight" + (first().destination.isQueue() ? "" : " on the ring's page");
     }
 
