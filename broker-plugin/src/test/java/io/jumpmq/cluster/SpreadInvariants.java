@@ -133,7 +133,9 @@ final class SpreadInvariants {
         this.workers = workers;
         this.limits = limits;
         this.caches = new SharedRingCaches(counts, this::mayOverlap);
-        this.settleMillis = 13 * limits.steadyMillis() + SharedRing.PREFETCHED_MILLIS + 3 * host.reactionMillis();
+        this.settleMillis = 13 * Math.max(limits.steadyMillis(), limits.stallMillis())
+                + SharedRing.PREFETCHED_MILLIS
+                + 3 * host.reactionMillis();
     }
 
     void declared(String queue, boolean isQuorum) {
