@@ -3,6 +3,7 @@ package io.jumpmq.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.queue.stored.Priorities;
+import io.jumpmq.broker.runtime.Backup;
 import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.format.DamageHandler;
 import io.jumpmq.store.format.DamagedException;
@@ -84,6 +85,15 @@ public record StoreFiles(SimulatedDisk catalog, SimulatedDisk messages) {
         content[at] ^= (byte) (1 << random.nextInt(8));
         replace(path, content);
         return path + " flipped at " + at;
+    }
+
+    /** The messages of a backup, which may be made while a store writes to these files. */
+    public SimulatedDisk backup() throws IOException {
+        StoreFiles copy = new StoreFiles(new SimulatedDisk(), new SimulatedDisk());
+        Backup backup = OpenBackup.of(disks());
+        BackupWriter.copy(backup, copy.disks(), copied -> {});
+        backup.close();
+        return copy.messages;
     }
 
     public Report check() throws IOException {

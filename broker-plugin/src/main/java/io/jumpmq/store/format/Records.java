@@ -68,8 +68,8 @@ public final class Records {
 
     /**
      * A quarantined message, that is, one whose record was unreadable: {@code byte flags, long queue, long position,
-     * long segment, long offset, int body size, [short bucket], bytes}. It holds the original location and the
-     * unreadable bytes.
+     * long segment, long offset, int body size, [short bucket], [long content], bytes}. It holds the original
+     * location and the unreadable bytes.
      */
     public static final byte DAMAGED = 11;
 
@@ -123,6 +123,19 @@ public final class Records {
      */
     public static final byte PROGRESS = 23;
 
+    /**
+     * A message whose exchange, key, header and body are in a shared content: the fields of a {@link #MESSAGE} up to its
+     * bucket, then {@code long content}. A content is a {@link #MESSAGE} of the queue {@link #CONTENTS}, and its position is
+     * its number.
+     */
+    public static final byte REFERENCE = 24;
+
+    /** The queue id of shared contents. The ids of real queues start at 1. */
+    public static final long CONTENTS = 0;
+
+    /** Stands for a content's number where a message has its own content. The numbers start at 1. */
+    public static final long NO_CONTENT = 0;
+
     public static final byte PERSISTENT = 1;
 
     /** A flag in a {@link #DAMAGED} record: the record includes the message's bucket. */
@@ -133,6 +146,9 @@ public final class Records {
      * message.
      */
     private static final byte DAMAGED_STATE = 4;
+
+    /** A flag in a {@link #DAMAGED} record: the unreadable record was a reference, and its content's number follows. */
+    private static final byte DAMAGED_REFERENCE = 8;
 
     /** A flag in a message's state field, in a bit that {@link DeliveryState} does not use: a stamp follows. */
     private static final int STAMPED = 1 << 28;
@@ -177,12 +193,19 @@ public final class Records {
         Message message = stored.message();
         return padded(ENVELOPE
                 + MESSAGE_FIXED
-                + (stored.stamp() == null ? 0 : STAMP_BYTES)
-                + bucketBytes(stored.bucket())
+                + optionalBytes(stored)
                 + exchangeBytes
                 + message.routingKey().length
                 + message.header().encoded().length
                 + message.body().length);
+    }
+
+    public static int referenceSize(Stored stored) {
+        return padded(ENVELOPE + STAMP_AT + optionalBytes(stored) + Long.BYTES);
+    }
+
+    private static int optionalBytes(Stored stored) {
+        return (stored.stamp() == null ? 0 : STAMP_BYTES) + bucketBytes(stored.bucket());
     }
 
     private static int bucketBytes(int bucket) {
@@ -192,11 +215,27 @@ public final class Records {
     /** Writes the part of a message's payload that precedes the body. */
     public static void putMessageHead(ByteBuffer out, long queue, Stored stored, int state, byte[] exchange) {
         Message message = stored.message();
-        Stamp stamp = stored.stamp();
         byte[] header = message.header().encoded();
-        int flags = message.header().format().number() << FORMAT_SHIFT | (stored.persistent() ? PERSISTENT : 0);
-        out.put(MESSAGE)
-                .put((byte) flags)
+        putQueueFields(out.put(MESSAGE), queue, stored, state);
+        out.put((byte) exchange.length)
+                .put(exchange)
+                .put((byte) message.routingKey().length)
+                .put(message.routingKey())
+                .putInt(header.length)
+                .put(header);
+    }
+
+    /** Writes a reference's payload. */
+    public static void putReference(ByteBuffer out, long queue, Stored stored, int state, long content) {
+        putQueueFields(out.put(REFERENCE), queue, stored, state);
+        out.putLong(content);
+    }
+
+    /** Writes the fields in which the queues of a fan-out may differ. */
+    private static void putQueueFields(ByteBuffer out, long queue, Stored stored, int state) {
+        Stamp stamp = stored.stamp();
+        int format = stored.message().header().format().number();
+        out.put((byte) (format << FORMAT_SHIFT | (stored.persistent() ? PERSISTENT : 0)))
                 .putLong(queue)
                 .putLong(stored.position())
                 .putLong(stored.expiresAtMillis())
@@ -205,12 +244,6 @@ public final class Records {
             out.putLong(stamp.origin()).putLong(stamp.number()).putLong(stamp.refused());
         }
         putBucket(out, stored.bucket());
-        out.put((byte) exchange.length)
-                .put(exchange)
-                .put((byte) message.routingKey().length)
-                .put(message.routingKey())
-                .putInt(header.length)
-                .put(header);
     }
 
     private static void putBucket(ByteBuffer out, int bucket) {
@@ -220,20 +253,24 @@ public final class Records {
     }
 
     /** The size of the record that quarantines an unreadable record of this size. */
-    public static int damagedSize(int unreadableBytes, int bucket) {
-        return padded(ENVELOPE + DAMAGED_FIXED + bucketBytes(bucket) + unreadableBytes);
+    public static int damagedSize(int unreadableBytes, int bucket, long content) {
+        int contentBytes = content == NO_CONTENT ? 0 : Long.BYTES;
+        return padded(ENVELOPE + DAMAGED_FIXED + bucketBytes(bucket) + contentBytes + unreadableBytes);
     }
 
     /**
      * Writes a damaged message's payload. Whether the message was persistent is unknown, so it counts as persistent.
      */
     public static void putDamaged(
-            ByteBuffer out, DamagedMessage message, int bodyBytes, int bucket, byte[] unreadable) {
+            ByteBuffer out, DamagedMessage message, int bodyBytes, int bucket, long content, byte[] unreadable) {
         int kind = (Stored.isBucket(bucket) ? DAMAGED_BUCKETED : 0) | (bucket == Stored.STATE ? DAMAGED_STATE : 0);
-        out.put(DAMAGED).put((byte) (PERSISTENT | kind));
+        out.put(DAMAGED).put((byte) (PERSISTENT | kind | (content == NO_CONTENT ? 0 : DAMAGED_REFERENCE)));
         out.putLong(message.queue()).putLong(message.position());
         out.putLong(Segment.number(message.file())).putLong(message.offset()).putInt(bodyBytes);
         putBucket(out, bucket);
+        if (content != NO_CONTENT) {
+            out.putLong(content);
+        }
         out.put(unreadable);
     }
 
@@ -396,6 +433,22 @@ public final class Records {
         return (in.getInt(at + STATE_AT) & BUCKETED) == 0 ? Stored.NO_BUCKET : in.getChar(bucketAt(in, at));
     }
 
+    /** The number of the content that the payload of a message, a reference or a damaged message refers to, or {@link #NO_CONTENT}. */
+    public static long content(ByteBuffer in, int at) {
+        if (in.get(at) == REFERENCE) {
+            return in.getLong(exchangeAt(in, at));
+        }
+        boolean wasReference = in.get(at) == DAMAGED && (in.get(at + 1) & DAMAGED_REFERENCE) != 0;
+        return wasReference ? in.getLong(at + damagedHeadBytes(in.get(at + 1)) - Long.BYTES) : NO_CONTENT;
+    }
+
+    /** The size of the fields that precede the unreadable bytes in a {@link #DAMAGED} record with these flags. */
+    private static int damagedHeadBytes(byte flags) {
+        return DAMAGED_FIXED
+                + ((flags & DAMAGED_BUCKETED) == 0 ? 0 : Short.BYTES)
+                + ((flags & DAMAGED_REFERENCE) == 0 ? 0 : Long.BYTES);
+    }
+
     private static int exchangeAt(ByteBuffer in, int at) {
         return bucketAt(in, at) + ((in.getInt(at + STATE_AT) & BUCKETED) == 0 ? 0 : Short.BYTES);
     }
@@ -451,8 +504,8 @@ public final class Records {
             case RANGE_DELETED, PROGRESS -> 1 + 3 * Long.BYTES;
             case QUEUE_DELETED -> 1 + Long.BYTES;
             case RETURNED -> 1 + 2 * Long.BYTES + Integer.BYTES;
-            case DAMAGED ->
-                DAMAGED_FIXED + (in.limit() - at > 1 && (in.get(at + 1) & DAMAGED_BUCKETED) != 0 ? Short.BYTES : 0);
+            case REFERENCE -> (in.limit() - at < STAMP_AT ? STAMP_AT : exchangeAt(in, at) - at) + Long.BYTES;
+            case DAMAGED -> in.limit() - at > 1 ? damagedHeadBytes(in.get(at + 1)) : DAMAGED_FIXED;
             case TABLE -> TABLE_FIXED;
             case VOTE, GIVEN_UP -> 1 + Long.BYTES;
             case SNAPSHOT -> 1 + 4 * Long.BYTES;

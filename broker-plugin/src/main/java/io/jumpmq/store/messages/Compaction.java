@@ -145,8 +145,8 @@ final class Compaction {
         assert index.isBalanced()
                 : "the log has " + index.liveBytes() + " live bytes, its segments " + segments.sum(Segment::liveBytes);
         assert segments.count() > MAX_SEARCHED_SEGMENTS
-                        || index.messagesIn(oldest, 0, oldest.end()).isEmpty()
-                : oldest + " is removed with " + index.messagesIn(oldest, 0, oldest.end());
+                        || index.recordsIn(oldest, 0, oldest.end()).isEmpty()
+                : oldest + " is removed with " + index.recordsIn(oldest, 0, oldest.end());
         carrying = null;
         segments.remove(oldest);
         hasProgressed = true;
@@ -252,7 +252,7 @@ final class Compaction {
 
     /** Copies a record if it is the current record of a live message. Returns false if there is no room for that. */
     private boolean carry(Segment from, SegmentScan scan) throws IOException {
-        if (scan.type() != Records.MESSAGE && scan.type() != Records.DAMAGED) {
+        if (scan.type() != Records.MESSAGE && scan.type() != Records.REFERENCE && scan.type() != Records.DAMAGED) {
             return true;
         }
         ByteBuffer in = scan.buffer();
@@ -274,18 +274,21 @@ final class Compaction {
         ByteBuffer out = writer.beginNote(size);
         int payloadAt = out.position();
         out.put(in.slice(at, scan.length()));
-        if (scan.type() == Records.MESSAGE) {
+        if (scan.type() != Records.DAMAGED) {
             Records.putState(out, payloadAt, deliveries);
         }
         long offset = writer.endRecord();
         Segment into = writer.active();
         index.put(queue, position, into, offset, size, bodyBytes);
-        if (persistent && scan.type() == Records.DAMAGED) {
+        if (!persistent) {
+            return true;
+        } else if (scan.type() == Records.DAMAGED) {
             SegmentSummary.damaged(
-                    into.summary, index.quarantine().get(queue, position), offset, size, bodyBytes, bucket);
-        } else if (persistent) {
+                    into.summary, index.quarantineOf(queue).get(queue, position), offset, size, bodyBytes, bucket);
+        } else {
             SegmentSummary.message(into.summary, queue, position, offset, size, bodyBytes, deliveries, bucket);
         }
+        SegmentSummary.reference(into.summary, known.content(position));
         return true;
     }
 
@@ -298,7 +301,7 @@ final class Compaction {
      */
     private boolean quarantine(Segment segment, long from, long to) throws IOException {
         boolean done = true;
-        for (DamagedMessage message : index.messagesIn(segment, from, to)) {
+        for (DamagedMessage message : index.recordsIn(segment, from, to)) {
             done &= quarantine(message.queue(), message.position());
         }
         if (done && to >= segment.end() && segment.liveBytes() > 0 && from > Segment.HEAD_BYTES) {
@@ -322,22 +325,24 @@ final class Compaction {
         }
         int body = known.bodyBytes(position);
         long offset = MessageIndex.offset(place);
-        index.quarantine().add(new DamagedMessage(queue, position, from.file.name(), offset));
+        index.quarantineOf(queue).add(new DamagedMessage(queue, position, from.file.name(), offset));
         byte[] raw = raw(from, offset, known.size(position));
         if (raw == null) {
             unreadable = writer.active().number; // The record stays in place, because a later read may succeed.
             return false;
         }
         int bucket = known.bucket(position);
-        int size = Records.damagedSize(raw.length, bucket);
+        long content = known.content(position);
+        int size = Records.damagedSize(raw.length, bucket, content);
         if (!writer.makeRoomForCopy(size, isEndingAlarm)) {
             return false;
         }
-        DamagedMessage message = index.quarantine().get(queue, position);
-        Records.putDamaged(writer.beginNote(size), message, body, bucket, raw);
+        DamagedMessage message = index.quarantineOf(queue).get(queue, position);
+        Records.putDamaged(writer.beginNote(size), message, body, bucket, content, raw);
         long copiedTo = writer.endRecord();
         index.put(queue, position, writer.active(), copiedTo, size, body);
         SegmentSummary.damaged(writer.active().summary, message, copiedTo, size, body, bucket);
+        SegmentSummary.reference(writer.active().summary, content);
         return true;
     }
 

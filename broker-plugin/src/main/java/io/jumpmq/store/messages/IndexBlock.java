@@ -57,6 +57,12 @@ final class IndexBlock {
     /** The bucket of each message; null unless the queue is elastic. */
     private char @Nullable [] buckets;
 
+    /** The {@linkplain SharedContents content} that each message refers to; null while none does. */
+    private long @Nullable [] contents;
+
+    /** The number of references to each entry; null unless the entries are shared contents. */
+    private int @Nullable [] references;
+
     private int slots;
     private int live;
 
@@ -147,6 +153,12 @@ final class IndexBlock {
         if (priorities != null) {
             priorities[slot] = 0;
         }
+        if (contents != null) {
+            contents[slot] = Records.NO_CONTENT;
+        }
+        if (references != null) {
+            references[slot] = 0;
+        }
         return slot;
     }
 
@@ -216,6 +228,12 @@ final class IndexBlock {
         if (buckets != null) {
             System.arraycopy(buckets, from, buckets, to, count);
         }
+        if (contents != null) {
+            System.arraycopy(contents, from, contents, to, count);
+        }
+        if (references != null) {
+            System.arraycopy(references, from, references, to, count);
+        }
     }
 
     private void resize(int capacity) {
@@ -224,6 +242,8 @@ final class IndexBlock {
         bodies = Arrays.copyOf(bodies, capacity);
         priorities = priorities == null ? null : Arrays.copyOf(priorities, capacity);
         buckets = buckets == null ? null : Arrays.copyOf(buckets, capacity);
+        contents = contents == null ? null : Arrays.copyOf(contents, capacity);
+        references = references == null ? null : Arrays.copyOf(references, capacity);
     }
 
     /** Visits its messages in order from a position on, and returns whether the visitor wants more. */
@@ -242,6 +262,18 @@ final class IndexBlock {
             wanted = -1;
         }
         return true;
+    }
+
+    /** Visits its messages that refer to a shared content. */
+    void visitReferences(QueueIndex.ReferenceVisitor visitor) {
+        if (contents != null) {
+            visit(0, (block, slot, position) -> {
+                if (content(slot) != Records.NO_CONTENT) {
+                    visitor.visit(position, content(slot));
+                }
+                return true;
+            });
+        }
     }
 
     /** Whether {@link #countRuns} applies: the block has only persistent messages without a priority or a bucket. */
@@ -337,6 +369,28 @@ final class IndexBlock {
 
     void setPersistent(int slot, boolean persistent) {
         sizes[slot] = (sizes[slot] & ~TRANSIENT) | (persistent ? 0 : TRANSIENT);
+    }
+
+    long content(int slot) {
+        return contents == null ? Records.NO_CONTENT : contents[slot];
+    }
+
+    void setContent(int slot, long content) {
+        if (contents == null && content != Records.NO_CONTENT) {
+            contents = new long[capacity()];
+        }
+        if (contents != null) {
+            contents[slot] = content;
+        }
+    }
+
+    /** Changes the number of references to an entry, and returns the new number. */
+    int addReferences(int slot, int change) {
+        if (references == null) {
+            references = new int[capacity()];
+        }
+        references[slot] += change;
+        return references[slot];
     }
 
     int bucket(int slot) {

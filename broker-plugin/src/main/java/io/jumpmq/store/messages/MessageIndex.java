@@ -5,6 +5,7 @@ import io.jumpmq.broker.queue.stored.Inventory;
 import io.jumpmq.broker.queue.stored.LogListener.Recovered;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.runtime.DamagedMessage;
+import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.format.Watermark;
 import io.jumpmq.store.messages.MessageSegments.Slot;
@@ -12,9 +13,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +33,7 @@ public final class MessageIndex {
     private final Quarantine quarantine = new Quarantine();
     private final AssignmentTables tables = new AssignmentTables();
     private final ReplicaProgress progress = new ReplicaProgress();
+    private final SharedContents contents = new SharedContents(this);
     private final QueueIndex.Freed free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;
@@ -49,6 +53,15 @@ public final class MessageIndex {
     /** The messages that are known to be unreadable. */
     public Quarantine quarantine() {
         return quarantine;
+    }
+
+    /** The quarantine for a queue's records. Shared contents have their own, because they are no messages. */
+    Quarantine quarantineOf(long queue) {
+        return queue == Records.CONTENTS ? contents.quarantine() : quarantine;
+    }
+
+    SharedContents contents() {
+        return contents;
     }
 
     /** The assignment tables of elastic queues. */
@@ -163,7 +176,9 @@ public final class MessageIndex {
      * state. A queue stays in the index until it is deleted, even if it has no messages left.
      */
     public Set<Long> queues() {
-        return Set.copyOf(queues.keySet());
+        return queues.keySet().stream()
+                .filter(queue -> queue != Records.CONTENTS)
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** The earliest log location of any of a queue's messages; null if it has none. */
@@ -183,7 +198,7 @@ public final class MessageIndex {
 
     /** Returns a queue's index, and creates it if necessary. */
     QueueIndex of(long queue) {
-        return queues.computeIfAbsent(queue, unused -> new QueueIndex());
+        return queues.computeIfAbsent(queue, unused -> new QueueIndex(contents::release));
     }
 
     /** Returns a queue's index; null if it has none. */
@@ -192,7 +207,7 @@ public final class MessageIndex {
     }
 
     /**
-     * Sets a message's location, replacing any earlier one.
+     * Sets a message's location, replacing any earlier one. It keeps the message's reference to a shared content.
      *
      * @return whether the position was free
      */
@@ -226,7 +241,7 @@ public final class MessageIndex {
         }
         free(place, index.size(position));
         index.remove(position);
-        quarantine.remove(queue, position);
+        quarantineOf(queue).remove(queue, position);
         return true;
     }
 
@@ -260,11 +275,12 @@ public final class MessageIndex {
         if (index != null) {
             long[] bytes = {0};
             index.visit(from, filter, (position, place, size, body) -> {
-                if (!found.isEmpty() && bytes[0] + size > maxBytes) {
+                Slot slot = slot(queue, index, position, place, size, body);
+                if (!found.isEmpty() && bytes[0] + slot.readBytes() > maxBytes) {
                     return false;
                 }
-                found.add(slot(queue, index, position, place, size, body));
-                bytes[0] += size;
+                found.add(slot);
+                bytes[0] += slot.readBytes();
                 return found.size() < maxMessages;
             });
         }
@@ -285,18 +301,39 @@ public final class MessageIndex {
         if (segment == null) {
             throw new IllegalStateException("message " + position + " of queue " + queue + " is in no segment");
         }
+        long content = index.content(position);
         return new Slot(
+                queue,
                 position,
                 segment,
                 offset(place),
                 size,
                 bodyBytes,
                 index.deliveryCount(position),
-                quarantine.contains(queue, position));
+                quarantineOf(queue).contains(queue, position),
+                content == Records.NO_CONTENT ? null : Objects.requireNonNull(find(Records.CONTENTS, content)));
     }
 
-    /** The messages between two offsets of a segment. This scans the whole index, which is slow. */
+    /** The messages that need the records between two offsets of a segment. This scans the whole index, which is slow. */
     public List<DamagedMessage> messagesIn(Segment segment, long from, long to) {
+        List<DamagedMessage> found = recordsIn(segment, from, to);
+        List<DamagedMessage> shared = found.stream()
+                .filter(record -> record.queue() == Records.CONTENTS)
+                .toList();
+        found.removeIf(record -> record.queue() == Records.CONTENTS);
+        Set<List<Long>> own = found.stream().map(MessageIndex::key).collect(Collectors.toSet());
+        contents.referencesTo(shared).stream()
+                .filter(message -> !own.contains(key(message)))
+                .forEach(found::add);
+        return found;
+    }
+
+    private static List<Long> key(DamagedMessage message) {
+        return List.of(message.queue(), message.position());
+    }
+
+    /** The live messages, references and shared contents between two offsets of a segment. This scans the whole index. */
+    List<DamagedMessage> recordsIn(Segment segment, long from, long to) {
         List<DamagedMessage> found = new ArrayList<>();
         queues.forEach((queue, index) -> index.visit(0, (position, place, size, body) -> {
             if (place >= place(segment, from) && place < place(segment, to)) {

@@ -73,12 +73,26 @@ public final class MessageSegments {
      *
      * @param fate the message's {@link DeliveryState}
      * @param isQuarantined whether the message is known to be unreadable
+     * @param content the location of the {@linkplain SharedContents shared content}, if the record is a reference
      */
     public record Slot(
-            long position, Segment segment, long offset, int size, int bodyBytes, int fate, boolean isQuarantined) {
+            long queue,
+            long position,
+            Segment segment,
+            long offset,
+            int size,
+            int bodyBytes,
+            int fate,
+            boolean isQuarantined,
+            @Nullable Slot content) {
         /** The order on disk. */
         public static final Comparator<Slot> BY_PLACE =
                 Comparator.comparingLong(slot -> MessageIndex.place(slot.segment, slot.offset));
+
+        /** The size of the records that a read of the message takes. */
+        public long readBytes() {
+            return content == null ? size : (long) size + content.size;
+        }
 
         public boolean isState() {
             return DeliveryState.mark(fate) == DeliveryState.STATE;
@@ -189,12 +203,21 @@ public final class MessageSegments {
                 return false;
             }
         }
-        int size = Records.messageSize(message, ShortString.MAX_BYTES);
+        int size = bytesToAppend(message);
         boolean hasRoom = writer.hasRoom(size);
         Segment active = writer.active();
         isKeepingRoom =
                 hasRoom && !(message.isState() ? room.isLeftByNote(active, size) : room.isLeftByMessage(active, size));
         return hasRoom && !isKeepingRoom;
+    }
+
+    /** The most bytes that {@link #append} would now add to the log for a message. */
+    public int bytesToAppend(Stored message) {
+        if (!SharedContents.isShared(message)) {
+            return Records.messageSize(message, ShortString.MAX_BYTES);
+        }
+        boolean isStored = index.contents().find(message.message()) != Records.NO_CONTENT;
+        return Records.referenceSize(message) + (isStored ? 0 : Records.messageSize(message, ShortString.MAX_BYTES));
     }
 
     /** Whether the last {@link #makeRoom} has failed because compaction needs the remaining space. */
@@ -204,25 +227,57 @@ public final class MessageSegments {
 
     /** Appends a message, after {@link #makeRoom}. It replaces a message at its position, also a quarantined one. */
     public void append(long queue, Stored stored) throws IOException {
+        assert queue != Records.CONTENTS : "a queue has the id of the shared contents";
+        if (SharedContents.isShared(stored)) {
+            appendReference(queue, stored);
+        } else {
+            appendWhole(queue, stored, 0);
+        }
+    }
+
+    /** @param bytesAfter the size of a record that must fit into the same segment */
+    private void appendWhole(long queue, Stored stored, int bytesAfter) throws IOException {
         Message message = stored.message();
-        long position = stored.position();
         int state = DeliveryState.of(stored);
         byte[] exchange = message.exchange().getBytes(UTF_8);
         int size = Records.messageSize(stored, exchange.length);
         int body = message.body().length;
-        ByteBuffer out = writer.beginMessage(size, body);
+        ByteBuffer out = writer.beginMessage(size + bytesAfter, body);
         int at = out.position();
         Records.putMessageHead(out, queue, stored, state, exchange);
         long checksum = stored.annotated() ? Records.headChecksum(out, at, out.position() - at) : Inventory.NO_CHECKSUM;
         long offset = writer.endRecord(message.body());
+        appended(queue, stored, state, offset, size, checksum, Records.NO_CONTENT);
+    }
+
+    private void appendReference(long queue, Stored stored) throws IOException {
+        int size = Records.referenceSize(stored);
+        long content = index.contents().find(stored.message());
+        if (content == Records.NO_CONTENT) {
+            content = index.contents().add(stored.message());
+            appendWhole(Records.CONTENTS, new Stored(content, stored.message(), Long.MAX_VALUE, 0, null), size);
+        }
+        int state = DeliveryState.of(stored);
+        Records.putReference(writer.beginMessage(size), queue, stored, state, content);
+        appended(queue, stored, state, writer.endRecord(), size, Inventory.NO_CHECKSUM, content);
+    }
+
+    /** Adds a record of the active segment to the index, and to the segment's summary. */
+    private void appended(long queue, Stored stored, int state, long offset, int size, long checksum, long content) {
+        long position = stored.position();
+        int body = stored.message().bodyBytes();
         boolean isNew = index.put(queue, position, writer.active(), offset, size, body);
         index.of(queue).appended(stored, state, checksum, isNew);
+        if (!isNew || content != Records.NO_CONTENT) {
+            index.contents().refer(queue, position, content);
+        }
         if (!isNew) {
             index.quarantine().remove(queue, position);
         }
         if (stored.persistent()) {
             SegmentSummary.message(
                     writer.active().summary, queue, position, offset, size, body, state, stored.bucket());
+            SegmentSummary.reference(writer.active().summary, content);
         }
     }
 
@@ -332,6 +387,7 @@ public final class MessageSegments {
         if (writer.isStopped()) {
             return null;
         }
+        assert index.contents().isCountedRight() : "a shared content has a wrong count of references";
         notes.write(writer);
         index.tables().write(writer);
         noteFlushed();
@@ -404,7 +460,9 @@ public final class MessageSegments {
 
     /** See {@link Compaction#run}. */
     public @Nullable Segment compact(long missingBytes, long nowNanos) throws IOException {
-        return compaction.run(missingBytes, nowNanos);
+        Segment obsolete = compaction.run(missingBytes, nowNanos);
+        index.contents().quarantineReferences();
+        return obsolete;
     }
 
     /** Whether the last step of compaction has copied or removed something, so that the next should follow at once. */
@@ -412,17 +470,23 @@ public final class MessageSegments {
         return compaction.hasProgressed();
     }
 
-    /** See {@link Compaction#quarantine}. */
+    /** Quarantines a queue's own record of a message; see {@link Compaction#quarantine}. */
     public boolean quarantine(long queue, long position) throws IOException {
         return compaction.quarantine(queue, position);
     }
 
-    /** Quarantines a message that could not be read at a slot, unless it has been replaced or deleted since. */
-    public void quarantine(long queue, Slot slot) throws IOException {
-        QueueIndex known = index.known(queue);
-        if (known != null && known.place(slot.position) == MessageIndex.place(slot.segment, slot.offset)) {
-            quarantine(queue, slot.position);
+    /**
+     * Quarantines the records that could not be read at these slots, unless they have been replaced or deleted since. A shared
+     * content takes all messages that refer to it along.
+     */
+    public void quarantine(List<Slot> unreadable) throws IOException {
+        for (Slot slot : unreadable) {
+            QueueIndex known = index.known(slot.queue);
+            if (known != null && known.place(slot.position) == MessageIndex.place(slot.segment, slot.offset)) {
+                quarantine(slot.queue, slot.position);
+            }
         }
+        index.contents().quarantineReferences();
     }
 
     /** Writes the {@link SegmentSummary} of a full segment. Any thread may call this. */

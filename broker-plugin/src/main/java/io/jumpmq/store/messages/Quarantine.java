@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The messages that are known to be damaged. It belongs to the thread that owns the segments, except for the methods
@@ -37,14 +38,22 @@ public final class Quarantine {
 
     /** Adds a message. Returns false if it was already known. */
     boolean add(DamagedMessage message) {
-        boolean isNew = byQueue.computeIfAbsent(message.queue(), unused -> new TreeMap<>())
-                        .putIfAbsent(message.position(), message)
-                == null;
-        if (isNew) {
-            news.add(message);
+        return addAll(List.of(message));
+    }
+
+    /** Adds messages. Returns false if all of them were already known. */
+    boolean addAll(List<DamagedMessage> messages) {
+        int known = news.size();
+        for (DamagedMessage message : messages) {
+            TreeMap<Long, DamagedMessage> ofQueue = byQueue.computeIfAbsent(message.queue(), unused -> new TreeMap<>());
+            if (ofQueue.putIfAbsent(message.position(), message) == null) {
+                news.add(message);
+            }
+        }
+        if (news.size() > known) {
             changed();
         }
-        return isNew;
+        return news.size() > known;
     }
 
     DamagedMessage get(long queue, long position) {
@@ -86,17 +95,16 @@ public final class Quarantine {
     }
 
     private void changed() {
-        List<DamagedMessage> some = new ArrayList<>();
-        byQueue.values().stream()
-                .map(Map::values)
-                .flatMap(Collection::stream)
-                .limit(MAX_LISTED)
-                .forEach(some::add);
-        listed = List.copyOf(some);
+        listed = all().limit(MAX_LISTED).toList();
         Map<Long, Integer> each = new HashMap<>();
         byQueue.forEach((queue, messages) -> each.put(queue, messages.size()));
         counts = each;
         count = each.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /** All damaged messages, by queue. */
+    public Stream<DamagedMessage> all() {
+        return byQueue.values().stream().map(Map::values).flatMap(Collection::stream);
     }
 
     /** The first damaged messages, up to the listing limit. Thread-safe. */

@@ -67,6 +67,8 @@ public final class SegmentRecovery {
     private final List<String> unreadSummaries = new ArrayList<>();
     private @Nullable LogSecret secret;
     private boolean isSecretStored;
+    private final List<DamagedMessage> withoutContent = new ArrayList<>();
+    private boolean isDamaged;
     private boolean isNew;
     private boolean isAdopted;
     private Watermark flushed = Watermark.NOTHING;
@@ -78,7 +80,10 @@ public final class SegmentRecovery {
         this.disk = disk;
         this.names = disk.list();
         this.log = log;
-        this.damage = damage;
+        this.damage = (file, offset, what) -> {
+            isDamaged = true;
+            damage.found(file, offset, what);
+        };
     }
 
     /**
@@ -110,6 +115,14 @@ public final class SegmentRecovery {
     /** Whether recovery read the whole segment, because it is the last one or has no valid summary. */
     public boolean wasRead(Segment segment) {
         return unreadSummaries.contains(segment.file.name());
+    }
+
+    /**
+     * In a damaged log, the references whose shared content is missing. The damage may have taken the content, or the message
+     * was deleted. Without damage, only the latter is possible, and the list is empty.
+     */
+    public List<DamagedMessage> withoutContent() {
+        return withoutContent;
     }
 
     private void read() throws IOException {
@@ -256,6 +269,7 @@ public final class SegmentRecovery {
             }
         }
         log.index().tables().readFound();
+        log.index().contents().countReferences(isDamaged ? withoutContent::add : reference -> {});
     }
 
     private boolean readSummary(Segment segment) throws IOException {
@@ -423,6 +437,10 @@ public final class SegmentRecovery {
     private final class Filling implements SegmentSummary.Reader {
         private final Segment segment;
 
+        // The message that was applied last.
+        private long lastQueue;
+        private long lastPosition;
+
         Filling(Segment segment) {
             this.segment = segment;
         }
@@ -436,7 +454,8 @@ public final class SegmentRecovery {
             }
             switch (scan.type()) {
                 case Records.MESSAGE -> message(scan, in, at);
-                case Records.DAMAGED ->
+                case Records.REFERENCE -> messageIfPersistent(scan, 0); // Its content gives it a body size later.
+                case Records.DAMAGED -> {
                     damaged(
                             new DamagedMessage(
                                     in.getLong(at + 2),
@@ -447,6 +466,8 @@ public final class SegmentRecovery {
                             scan.size(),
                             in.getInt(at + 34),
                             Records.bucket(in, at));
+                    reference(Records.content(in, at));
+                }
                 case Records.DELETED -> {
                     int count = in.getInt(at + 1 + Long.BYTES);
                     for (int i = 0; i < count; i++) {
@@ -469,7 +490,15 @@ public final class SegmentRecovery {
             Integer body = Records.bodyBytes(in, at, scan.length());
             if (body == null) {
                 damage.found(segment.file.name(), scan.offset(), "invalid message record");
-            } else if ((in.get(at + 1) & Records.PERSISTENT) != 0) {
+            } else {
+                messageIfPersistent(scan, body);
+            }
+        }
+
+        private void messageIfPersistent(SegmentScan scan, int body) {
+            ByteBuffer in = scan.buffer();
+            int at = scan.payloadAt();
+            if ((in.get(at + 1) & Records.PERSISTENT) != 0) {
                 message(
                         in.getLong(at + 2),
                         in.getLong(at + 10),
@@ -478,6 +507,7 @@ public final class SegmentRecovery {
                         body,
                         Records.state(in, at),
                         Records.bucket(in, at));
+                reference(Records.content(in, at));
             }
         }
 
@@ -485,17 +515,33 @@ public final class SegmentRecovery {
         public void message(
                 long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket) {
             SegmentSummary.message(segment.summary, queue, position, offset, size, bodyBytes, deliveryCount, bucket);
-            log.index().put(queue, position, segment, offset, size, bodyBytes);
+            put(queue, position, offset, size, bodyBytes);
             log.index().of(queue).found(position, deliveryCount, bucket);
-            log.index().quarantine().remove(queue, position);
+            log.index().quarantineOf(queue).remove(queue, position);
+        }
+
+        private void put(long queue, long position, long offset, int size, int bodyBytes) {
+            if (!log.index().put(queue, position, segment, offset, size, bodyBytes)) {
+                log.index().contents().refer(queue, position, Records.NO_CONTENT);
+            }
+            lastQueue = queue;
+            lastPosition = position;
+        }
+
+        @Override
+        public void reference(long content) {
+            if (content != Records.NO_CONTENT) {
+                SegmentSummary.reference(segment.summary, content);
+                log.index().contents().refer(lastQueue, lastPosition, content);
+            }
         }
 
         @Override
         public void damaged(DamagedMessage message, long offset, int size, int bodyBytes, int bucket) {
             SegmentSummary.damaged(segment.summary, message, offset, size, bodyBytes, bucket);
-            log.index().put(message.queue(), message.position(), segment, offset, size, bodyBytes);
+            put(message.queue(), message.position(), offset, size, bodyBytes);
             log.index().of(message.queue()).setBucket(message.position(), bucket);
-            log.index().quarantine().add(message);
+            log.index().quarantineOf(message.queue()).add(message);
         }
 
         @Override

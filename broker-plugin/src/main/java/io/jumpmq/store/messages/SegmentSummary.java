@@ -24,6 +24,9 @@ public final class SegmentSummary {
     interface Reader {
         void message(long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket);
 
+        /** Says that the message of the previous entry, which may be a damaged one, refers to a shared content. */
+        void reference(long content);
+
         void deleted(long queue, long position);
 
         void rangeDeleted(long queue, long first, long last);
@@ -68,6 +71,13 @@ public final class SegmentSummary {
 
     private static int bucket(long field) {
         return (int) (field >>> Integer.SIZE) - 1;
+    }
+
+    /** Follows the entry of a message or a damaged message. It adds nothing if the message has its own content. */
+    static void reference(Varints out, long content) {
+        if (content != Records.NO_CONTENT) {
+            out.put(Records.REFERENCE).put(content);
+        }
     }
 
     static void table(Varints out, long queue, long offset, int size) {
@@ -136,7 +146,14 @@ public final class SegmentSummary {
             @Override
             public void message(
                     long queue, long position, long offset, int size, int bodyBytes, int deliveryCount, int bucket) {
-                messages.put(List.of(queue, position), new Message(queue, position, offset));
+                if (queue != Records.CONTENTS) {
+                    messages.put(List.of(queue, position), new Message(queue, position, offset));
+                }
+            }
+
+            @Override
+            public void reference(long content) {
+                // A reference counts as a message.
             }
 
             @Override
@@ -185,6 +202,7 @@ public final class SegmentSummary {
         while (in.hasRemaining()) {
             switch (in.get()) {
                 case Records.MESSAGE -> readMessage(in, reader);
+                case Records.REFERENCE -> reader.reference(Varints.get(in));
                 case Records.DELETED -> reader.deleted(Varints.get(in), Varints.get(in));
                 case Records.RANGE_DELETED -> reader.rangeDeleted(Varints.get(in), Varints.get(in), Varints.get(in));
                 case Records.QUEUE_DELETED -> reader.queueDeleted(Varints.get(in));

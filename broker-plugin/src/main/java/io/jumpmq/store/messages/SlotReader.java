@@ -1,5 +1,6 @@
 package io.jumpmq.store.messages;
 
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads stored messages. Messages that are close together are fetched with one disk read; if that fails, each is read
@@ -43,23 +45,54 @@ public final class SlotReader {
                 .collect(Collectors.toUnmodifiableMap(MessageFormat::number, format -> format));
     }
 
-    /** The messages that were read, and the slots that were unreadable. */
-    public record Read(List<Stored> messages, List<Slot> damaged) {}
+    /**
+     * The result of a read.
+     *
+     * @param damaged the messages that are unreadable, for whatever reason
+     * @param failed the records that this read has found to be unreadable: of messages, references or shared contents
+     */
+    public record Read(List<Stored> messages, List<Slot> damaged, List<Slot> failed) {
+        private void add(Slot slot, @Nullable Stored message) {
+            if (message != null) {
+                messages.add(message);
+            } else {
+                damaged.add(slot);
+                failed.add(slot);
+            }
+        }
+    }
 
     /** Reads the messages in these slots. */
     public Read read(List<Slot> slots) {
-        Read read = new Read(new ArrayList<>(slots.size()), new ArrayList<>());
+        Read read = new Read(new ArrayList<>(slots.size()), new ArrayList<>(), new ArrayList<>());
+        Map<Long, Message> contents = readContents(slots, read);
         int from = 0;
         while (from < slots.size()) {
             if (slots.get(from).isQuarantined()) {
                 read.damaged.add(slots.get(from++));
             } else {
                 int to = together(slots, from);
-                read(slots.subList(from, to), read);
+                readRun(slots.subList(from, to), contents, read);
                 from = to;
             }
         }
         return read;
+    }
+
+    /** Reads the shared contents that these slots refer to, and returns the readable ones by number. */
+    private Map<Long, Message> readContents(List<Slot> slots, Read into) {
+        List<Slot> places = new ArrayList<>();
+        for (Slot slot : slots) {
+            if (slot.content() != null && !slot.isQuarantined()) {
+                places.add(slot.content());
+            }
+        }
+        if (places.isEmpty()) {
+            return Map.of();
+        }
+        Read read = read(places.stream().distinct().sorted(Slot.BY_PLACE).toList());
+        into.failed.addAll(read.failed);
+        return read.messages.stream().collect(Collectors.toMap(Stored::position, Stored::message));
     }
 
     /** The end of the run of slots that one disk read covers. */
@@ -84,7 +117,7 @@ public final class SlotReader {
         return to;
     }
 
-    private void read(List<Slot> run, Read read) {
+    private void readRun(List<Slot> run, Map<Long, Message> contents, Read read) {
         Slot first = run.get(0);
         Slot last = run.get(run.size() - 1);
         int length = (int) (last.offset() + last.size() - first.offset());
@@ -96,9 +129,9 @@ public final class SlotReader {
             first.segment().file.read(window, first.offset());
         } catch (IOException e) {
             if (run.size() == 1) {
-                read.damaged.add(first);
+                read.add(first, null);
             } else {
-                run.forEach(slot -> read(List.of(slot), read));
+                run.forEach(slot -> readRun(List.of(slot), contents, read));
             }
             return;
         }
@@ -107,25 +140,39 @@ public final class SlotReader {
             int at = (int) (slot.offset() - first.offset());
             int payload = records.payloadLength(
                     window, at, slot.size(), slot.segment().salt(), slot.offset());
-            MessageFormat format = payload < 0 ? null : formats.get(Records.format(window, at + Records.ENVELOPE));
-            if (format == null) {
+            Slot content = slot.content();
+            Message shared = content == null ? null : contents.get(content.position());
+            if (payload < 0) {
+                read.add(slot, null);
+            } else if (content == null) {
+                read.add(slot, decode(slot, window.slice(at + Records.ENVELOPE, payload)));
+            } else if (shared == null) {
                 read.damaged.add(slot);
-                continue;
+            } else {
+                read.add(slot, stored(slot, window.slice(at + Records.ENVELOPE, payload), shared));
             }
-            ByteBuffer in = window.slice(at + Records.ENVELOPE, payload);
-            read.messages.add(new Stored(
-                    slot.position(),
-                    Records.message(in, format),
-                    in.getLong(18),
-                    DeliveryState.count(slot.fate()),
-                    DeliveryState.reason(slot.fate()),
-                    (in.get(1) & Records.PERSISTENT) != 0,
-                    DeliveryState.isAnnotated(slot.fate()),
-                    Records.stamp(in, 0),
-                    Records.bucket(in, 0)));
         }
         if (window.capacity() > MAX_KEPT_BYTES) {
             window = ByteBuffer.allocateDirect(WINDOW);
         }
+    }
+
+    /** Returns null if the message's format is unknown. */
+    private @Nullable Stored decode(Slot slot, ByteBuffer payload) {
+        MessageFormat format = formats.get(Records.format(payload, 0));
+        return format == null ? null : stored(slot, payload, Records.message(payload, format));
+    }
+
+    private static Stored stored(Slot slot, ByteBuffer payload, Message message) {
+        return new Stored(
+                slot.position(),
+                message,
+                payload.getLong(18),
+                DeliveryState.count(slot.fate()),
+                DeliveryState.reason(slot.fate()),
+                (payload.get(1) & Records.PERSISTENT) != 0,
+                DeliveryState.isAnnotated(slot.fate()),
+                Records.stamp(payload, 0),
+                Records.bucket(payload, 0));
     }
 }

@@ -22,7 +22,8 @@ public final class RecordFormatter {
     public static String type(ByteBuffer in, int at) {
         return switch (in.get(at)) {
             case Records.START -> "start";
-            case Records.MESSAGE -> (in.get(at + 1) & Records.PERSISTENT) != 0 ? "message" : "paged";
+            case Records.MESSAGE -> isPersistent(in, at) ? "message" : "paged";
+            case Records.REFERENCE -> isPersistent(in, at) ? "reference" : "paged-reference";
             case Records.DELETED -> "deleted";
             case Records.RANGE_DELETED -> "range-deleted";
             case Records.QUEUE_DELETED -> "queue-deleted";
@@ -64,10 +65,11 @@ public final class RecordFormatter {
                 Integer body = Records.bodyBytes(in, at, length);
                 yield body == null
                         ? ""
-                        : queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + " body " + body
+                        : owner(in, at, queue) + " body " + body
                                 + (Records.format(in, at) == 0 ? "" : " format " + Records.format(in, at))
                                 + bucket(in, at) + marks(in, at);
             }
+            case Records.REFERENCE -> owner(in, at, queue) + content(in, at) + bucket(in, at) + marks(in, at);
             case Records.DELETED ->
                 queue.apply(in.getLong(at + 1)) + ", " + in.getInt(at + 9) + " messages"
                         + (in.getInt(at + 9) == 0 ? "" : " from position " + in.getLong(at + 13));
@@ -91,7 +93,7 @@ public final class RecordFormatter {
             }
             case Records.RETRACTED -> "the decision before";
             case Records.DAMAGED ->
-                queue.apply(in.getLong(at + 2)) + " position " + in.getLong(at + 10) + bucket(in, at) + " found in "
+                owner(in, at, queue) + content(in, at) + bucket(in, at) + " found in "
                         + Segment.name(in.getLong(at + 18)) + " at " + in.getLong(at + 26);
             case Records.OWNER -> "node " + NodeId.of(in.getLong(at + 1), in.getLong(at + 9));
             case Records.PARTICIPANT, Records.FOUNDERS -> length - 1 + " bytes";
@@ -107,6 +109,20 @@ public final class RecordFormatter {
             case Records.TABLE -> queue.apply(in.getLong(at + 1)) + ", " + (length - Records.TABLE_FIXED) + " bytes";
             default -> "";
         };
+    }
+
+    private static boolean isPersistent(ByteBuffer in, int at) {
+        return (in.get(at + 1) & Records.PERSISTENT) != 0;
+    }
+
+    private static String owner(ByteBuffer in, int at, LongFunction<String> queue) {
+        long id = in.getLong(at + 2);
+        return (id == Records.CONTENTS ? "shared content " : queue.apply(id) + " position ") + in.getLong(at + 10);
+    }
+
+    private static String content(ByteBuffer in, int at) {
+        long content = Records.content(in, at);
+        return content == Records.NO_CONTENT ? "" : " with shared content " + content;
     }
 
     private static String bucket(ByteBuffer in, int at) {

@@ -270,6 +270,7 @@ public final class StoreInspection implements AutoCloseable {
             for (Finding finding : refused) {
                 nameLost(finding);
             }
+            nameLostWithContent();
             for (String name : disks.catalog().list().stream().sorted().toList()) {
                 if (CatalogJournal.number(name) > 0) {
                     walk(StoreDisks.CATALOG, name, CatalogJournal.number(name), Long.MAX_VALUE, null);
@@ -283,7 +284,7 @@ public final class StoreInspection implements AutoCloseable {
                 boolean wasRead = found.messages().wasRead(segment);
                 walk(StoreDisks.MESSAGES, segment.file.name(), segment.salt(), segment.end(), wasRead ? null : segment);
             }
-            for (DamagedMessage message : log.index().quarantine().messages()) {
+            for (DamagedMessage message : log.index().quarantine().all().toList()) {
                 String what = describe(message.queue(), message.position()) + " cannot be read and is quarantined";
                 findings.add(new Finding("messages/" + message.file(), message.offset(), what, Effect.SET_ASIDE));
             }
@@ -359,6 +360,15 @@ public final class StoreInspection implements AutoCloseable {
                     SegmentSummary.messages(messages.read(SegmentSummary.name(number)), number)) {
                 String what = describe(message.queue(), message.position()) + " is lost, unless it was acknowledged";
                 findings.add(new Finding(finding.file(), message.offset(), what, Effect.REFUSED));
+            }
+        }
+
+        /** Lists the messages whose shared content the damage may have taken. */
+        private void nameLostWithContent() {
+            for (DamagedMessage message : found.messages().withoutContent()) {
+                String what = describe(message.queue(), message.position())
+                        + " is lost with the body that it shared, unless it was acknowledged";
+                findings.add(new Finding("messages/" + message.file(), message.offset(), what, Effect.REFUSED));
             }
         }
 

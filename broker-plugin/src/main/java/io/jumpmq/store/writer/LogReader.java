@@ -43,7 +43,7 @@ record LogReader(
         Found found = find(log, from, priorities, maxMessages, maxBytes);
         return () -> {
             SlotReader.Read read = read(found);
-            quarantine(log, read.damaged());
+            quarantine(read);
             log.listener.loaded(loaded(read, ticket, stopsAtDamage ? firstAlive(read.damaged()) : Long.MAX_VALUE));
         };
     }
@@ -52,7 +52,7 @@ record LogReader(
         Found found = find(log, positions, maxBytes);
         return () -> {
             SlotReader.Read read = read(found);
-            quarantine(log, read.damaged());
+            quarantine(read);
             read.messages().sort(Comparator.comparingLong(Stored::position));
             read.damaged().sort(Comparator.comparingLong(Slot::position));
             boolean stops = stopsAtDamage && firstAlive(read.damaged()) < Long.MAX_VALUE;
@@ -67,8 +67,8 @@ record LogReader(
     }
 
     /** Checks that messages can be read, and quarantines those that cannot. */
-    Runnable verify(QueueLog log, List<Slot> slots) {
-        return () -> quarantine(log, reader.read(slots).damaged());
+    Runnable verify(List<Slot> slots) {
+        return () -> quarantine(reader.read(slots));
     }
 
     Runnable inventory(QueueLog log, Receiver<Inventory> receiver) {
@@ -141,7 +141,7 @@ record LogReader(
         for (long position : positions) {
             Stored waiting = deferred.get(log, position);
             Slot slot = waiting == null ? segments.index().find(log.queue, position) : null;
-            int size = waiting != null ? waiting.message().footprint() : slot != null ? slot.size() : 0;
+            long size = waiting != null ? waiting.message().footprint() : slot != null ? slot.readBytes() : 0;
             if (bytes > 0 && bytes + size > maxBytes) {
                 break;
             }
@@ -163,11 +163,10 @@ record LogReader(
         return read;
     }
 
-    private void quarantine(QueueLog log, List<Slot> damaged) {
-        for (Slot slot : damaged) {
-            if (!slot.isQuarantined()) {
-                writer.accept(round -> segments.quarantine(log.queue, slot));
-            }
+    private void quarantine(SlotReader.Read read) {
+        List<Slot> failed = read.failed();
+        if (!failed.isEmpty()) {
+            writer.accept(round -> segments.quarantine(failed));
         }
     }
 

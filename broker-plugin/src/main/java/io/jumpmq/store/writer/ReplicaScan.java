@@ -62,9 +62,9 @@ final class ReplicaScan {
             List<Slot> slots = log.reader.segments().findAll(log.queue, from, messages, bytes);
             long end = slots.isEmpty() ? 0 : slots.get(slots.size() - 1).position() + 1;
             if (!slots.isEmpty()) {
-                log.reader.thread().execute(log.reader.verify(log, slots));
+                log.reader.thread().execute(log.reader.verify(slots));
                 messages -= slots.size();
-                bytes -= slots.stream().mapToInt(Slot::size).sum();
+                bytes -= (int) slots.stream().mapToLong(Slot::readBytes).sum();
             } else {
                 remaining.remove();
             }

@@ -194,7 +194,7 @@ final class WriteRound {
                 postponed.add(new Operation(work.kinds[i], log, thing, work.first[i], work.second[i]));
                 bytes -= footprintOf(thing);
             } else {
-                copiedBytes += isCopy ? footprintOf(thing) : 0;
+                copiedBytes += isCopy ? bytesToAppend(thing) : 0;
                 apply(work.kinds[i], log, thing, work.first[i], work.second[i]);
             }
         }
@@ -206,10 +206,14 @@ final class WriteRound {
         long takenBytes = 0;
         while (!postponed.isEmpty() && takenBytes < postponed.portionBytes()) {
             Operation next = postponed.removeFirst();
-            takenBytes += footprintOf(next.thing());
+            takenBytes += bytesToAppend(next.thing());
             bytes += footprintOf(next.thing());
             apply(next.kind(), next.log(), next.thing(), next.first(), next.second());
         }
+    }
+
+    private int bytesToAppend(@Nullable Object thing) {
+        return thing instanceof Stored stored ? segments.bytesToAppend(stored) : 0;
     }
 
     private static int footprintOf(@Nullable Object thing) {

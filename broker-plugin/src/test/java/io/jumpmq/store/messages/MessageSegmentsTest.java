@@ -106,23 +106,14 @@ public class MessageSegmentsTest {
             NavigableMap<Long, String> messages = ledger.now(queue);
             switch (random.nextInt(10)) {
                 case 0, 1, 2, 3 -> {
-                    long position = next[(int) queue]++;
-                    String body = queue + "/" + position + "/" + "x".repeat(random.nextInt(3000));
-                    // The ledger is updated first, because the message may be stored even if the disk fails during the
-                    // call.
-                    messages.put(position, told(body));
-                    log.append(
-                            queue,
-                            new Stored(
-                                    position,
-                                    message(body),
-                                    Long.MAX_VALUE,
-                                    0,
-                                    null,
-                                    true,
-                                    false,
-                                    null,
-                                    bucket(queue, position)));
+                    boolean isFanOut = random.nextInt(8) == 0;
+                    String body = queue + "/" + next[(int) queue] + "/"
+                            + "x".repeat(random.nextInt(3000) + (isFanOut ? 4000 : 0));
+                    Message message = message(body).forQueues(isFanOut ? 2 : 1);
+                    append(queue, body, message);
+                    if (isFanOut) {
+                        append(1 + queue % QUEUES, body, message);
+                    }
                 }
                 case 4, 5 -> {
                     if (!messages.isEmpty()) {
@@ -162,6 +153,15 @@ public class MessageSegmentsTest {
                 }
                 default -> flush();
             }
+        }
+
+        /** The ledger is updated first, because the message may be stored even if the disk fails during the call. */
+        private void append(long queue, String body, Message message) throws IOException {
+            long position = next[(int) queue]++;
+            ledger.now(queue).put(position, told(body));
+            log.append(
+                    queue,
+                    new Stored(position, message, Long.MAX_VALUE, 0, null, true, false, null, bucket(queue, position)));
         }
 
         void flush() throws IOException {

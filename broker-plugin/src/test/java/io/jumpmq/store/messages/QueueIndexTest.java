@@ -20,7 +20,7 @@ class QueueIndexTest {
     private static final long BASE = (1L << 62) - 3000;
     private static final int MESSAGES = 200_000;
 
-    private final QueueIndex index = new QueueIndex();
+    private final QueueIndex index = new QueueIndex(content -> {});
 
     private record Entry(long position, long place, int size, int bodyBytes, int priority, int bucket) {}
 
@@ -32,7 +32,7 @@ class QueueIndexTest {
     void theIndexAgreesWithAMapUnderRandomInsertionsAndRemovals() {
         for (long seed = 0; seed < 4; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
-            QueueIndex subject = new QueueIndex();
+            QueueIndex subject = new QueueIndex(content -> {});
             NavigableMap<Long, Entry> model = new TreeMap<>();
             for (int round = 0; round < 8; round++) {
                 int putsInTen = random.nextInt(11);
@@ -60,7 +60,7 @@ class QueueIndexTest {
     void removingARangeFreesExactlyItsRecordsInEachSegment() {
         for (long seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
-            QueueIndex subject = new QueueIndex();
+            QueueIndex subject = new QueueIndex(content -> {});
             NavigableMap<Long, Entry> model = new TreeMap<>();
             for (long position = BASE; position < BASE + 6000; position += random.nextInt(1, 3)) {
                 long place = (((position - BASE) / 700) << Integer.SIZE) + 8;

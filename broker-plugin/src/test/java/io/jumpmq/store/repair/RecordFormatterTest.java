@@ -65,6 +65,8 @@ class RecordFormatterTest {
     static Stream<Arguments> records() {
         Message state = StateFormat.wrap((byte) 1, THREE_BYTES);
         byte[] plain = message(new Stored(5, MESSAGE, 0, 0, null), 0);
+        Stored stamped = new Stored(5, MESSAGE, 0, 0, null, true, false, new Stamp(255, 6, 0), 7);
+        byte[] reference = bytes(out -> Records.putReference(out, 4, stamped, 0, 9));
         return Stream.of(
                 arguments(payload(Records.START, 4, 5), "start", "after segment 4 which ends at 5"),
                 arguments(plain, "message", "q4 position 5 body 3"),
@@ -101,9 +103,26 @@ class RecordFormatterTest {
                 arguments(payload(Records.RETRACTED), "retracted", "the decision before"),
                 arguments(
                         bytes(out -> Records.putDamaged(
-                                out, new DamagedMessage(4, 5, Segment.name(6), 64), 3, 7, THREE_BYTES)),
+                                out,
+                                new DamagedMessage(4, 5, Segment.name(6), 64),
+                                3,
+                                7,
+                                Records.NO_CONTENT,
+                                THREE_BYTES)),
                         "damaged",
                         "q4 position 5 bucket 7 found in " + Segment.name(6) + " at 64"),
+                arguments(
+                        bytes(out -> Records.putDamaged(
+                                out, new DamagedMessage(4, 5, Segment.name(6), 64), 3, 7, 9, THREE_BYTES)),
+                        "damaged",
+                        "q4 position 5 with shared content 9 bucket 7 found in " + Segment.name(6) + " at 64"),
+                arguments(
+                        reference, "reference", "q4 position 5 with shared content 9 bucket 7 publish 6 of origin ff"),
+                arguments(
+                        bytes(out -> Records.putMessageHead(
+                                out, Records.CONTENTS, new Stored(9, MESSAGE, 0, 0, null), 0, new byte[0])),
+                        "message",
+                        "shared content 9 body 0"),
                 arguments(payload(Records.OWNER, 4, 5), "owner", "node " + NodeId.of(4, 5)),
                 arguments(payload(Records.PARTICIPANT, THREE_BYTES), "participant", "3 bytes"),
                 arguments(payload(Records.FOUNDERS, THREE_BYTES), "founders", "3 bytes"),
@@ -120,6 +139,7 @@ class RecordFormatterTest {
                 arguments(payload(Byte.MAX_VALUE, 4), "unknown", ""),
                 arguments(payload(Records.START, 4), "start", ""),
                 arguments(Arrays.copyOf(plain, plain.length - THREE_BYTES.length - 1), "message", ""),
+                arguments(Arrays.copyOf(reference, reference.length - 1), "reference", ""),
                 arguments(payload(Records.CHANGE, new byte[] {-1}), "change", ""),
                 arguments(payload(Records.DECIDED, THREE_BYTES), "decided", ""));
     }

@@ -123,9 +123,13 @@ class StoreDamageTest {
                 messages.remove(position);
                 log.delete(queue, position);
             } else {
-                String body = queue + "/" + i + "/" + "x".repeat(random.nextInt(2000));
-                messages.put((long) i, body);
-                log.append(queue, new Stored(i, message(body), Long.MAX_VALUE, 0, null));
+                int queues = random.nextInt(10) == 0 ? 3 : 1;
+                String body = queue + "/" + i + "/" + "x".repeat(random.nextInt(2000) + (queues > 1 ? 4000 : 0));
+                Message message = message(body).forQueues(queues);
+                for (long to = queue; to < queue + queues; to++) {
+                    confirmed.of(1 + (to - 1) % QUEUES).put((long) i, body);
+                    log.append(1 + (to - 1) % QUEUES, new Stored(i, message, Long.MAX_VALUE, 0, null));
+                }
             }
             if (random.nextInt(8) == 0) {
                 flush();
@@ -196,8 +200,8 @@ class StoreDamageTest {
                     served.of(queue)
                             .put(stored.position(), new String(stored.message().body(), UTF_8));
                 }
+                log.quarantine(read.failed());
                 for (MessageSegments.Slot slot : read.damaged()) {
-                    log.quarantine(queue, slot.position());
                     setAside.add(queue + ":" + slot.position());
                 }
             }
@@ -306,7 +310,7 @@ class StoreDamageTest {
 
     /**
      * Repairs the store, then checks that no damage remains and that the surviving confirmed messages are unchanged. At
-     * most one may be lost, or one segment of them if a file was removed, truncated or zeroed.
+     * most one body may be lost, or one segment of them if a file was removed, truncated or zeroed.
      */
     private static void repair(String round, StoreFiles files, Life life) throws IOException {
         try (StoreInspection store = StoreInspection.open(() -> {}, files.disks())) {
@@ -315,7 +319,7 @@ class StoreDamageTest {
         Report report = files.copy().check();
         assertThat(report.findings()).as(round + ", repaired").isEmpty();
         Outcome outcome = new Outcome(files);
-        List<String> lost = new ArrayList<>();
+        Set<String> lost = new HashSet<>();
         for (long queue = 1; queue <= QUEUES; queue++) {
             for (Map.Entry<Long, String> message : life.confirmed.of(queue).entrySet()) {
                 String found = outcome.served.of(queue).get(message.getKey());
@@ -353,12 +357,10 @@ class StoreDamageTest {
     @Test
     void damageToAnyConfirmedRecordOfTheLastSegmentIsDetected() throws IOException {
         Life life = new Life(2);
-        String last = life.files.all().stream()
-                .filter(path -> path.endsWith(Segment.SUFFIX))
-                .reduce((one, other) -> other)
-                .orElseThrow();
+        Watermark watermark = Watermark.read(life.files.messages());
+        String last = "messages/" + Segment.name(watermark.number());
         byte[] content = life.files.content(last);
-        long flushed = Watermark.read(life.files.messages()).end();
+        long flushed = watermark.end();
         for (int at = Segment.HEAD_BYTES; at < flushed; at += 97) {
             StoreFiles damaged = life.files.copy();
             damaged.content(last)[at] ^= 1;

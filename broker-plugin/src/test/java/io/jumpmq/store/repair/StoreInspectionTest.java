@@ -10,8 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.jumpmq.broker.catalog.Change;
+import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.message.StateFormat;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.SimulatedDisk;
 import io.jumpmq.store.StoreDisks;
 import io.jumpmq.store.catalog.CatalogJournal;
@@ -211,6 +213,38 @@ class StoreInspectionTest {
         assertThat(node.check().findings())
                 .containsExactly(
                         at(record, "message 1 of " + QUEUE + " cannot be read and is quarantined", Effect.SET_ASIDE));
+    }
+
+    /** A start reads the segment only if it has no summary. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCheckAndARepairNameEachQueueOfADamagedSharedBody(boolean hasSummary) throws IOException {
+        Message shared =
+                new Message("", new byte[0], BasicFormat.INSTANCE.header(new byte[2]), new byte[5_000]).shared();
+        StoppedNode node = StoppedNode.standalone(queue("a", 1, SELF), queue("b", 2, SELF), queue("c", 3, SELF))
+                .run(log -> {
+                    for (long queue = 1; queue <= 3; queue++) {
+                        log.append(queue, new Stored(0, shared, Long.MAX_VALUE, 0, null));
+                        append(log, queue, 1);
+                    }
+                    log.delete(3, 0);
+                });
+        if (hasSummary) {
+            node.summarized();
+        }
+        node.damage(node.record("message", "shared content 1"));
+        String fate =
+                hasSummary ? " cannot be read" : " is lost with the body that it shared, unless it was acknowledged";
+
+        assertThat(node.check().starts()).isEqualTo(hasSummary);
+        for (List<Finding> findings : List.of(node.check().findings(), node.repair())) {
+            assertThat(findings)
+                    .extracting(Finding::what)
+                    .filteredOn(what -> what.contains("queue '"))
+                    .containsExactlyInAnyOrder(
+                            "message 0 of queue 'a' in vhost '/'" + fate, "message 0 of queue 'b' in vhost '/'" + fate);
+        }
+        assertThat(node.check().live()).isEqualTo(Map.of(1L, 1L, 2L, 1L, 3L, 1L));
     }
 
     @Test

@@ -3,6 +3,8 @@ package io.jumpmq.store.writer;
 import static io.jumpmq.store.writer.StoreUnderTest.SEGMENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.message.Message;
+import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.simulation.Story;
 import io.jumpmq.store.FlushedMessages;
@@ -22,6 +24,11 @@ final class FloodedDiskStory extends Story {
     private StoreUnderTest store;
     private Log parked;
     private Log flood;
+
+    /** A second queue that gets a part of the flood, if that is a fan-out. */
+    private Log subscriber;
+
+    private boolean isFanOut;
     private long parkedCount;
     private long parkedBytes;
     private long flooded;
@@ -38,6 +45,7 @@ final class FloodedDiskStory extends Story {
         open(new StoreUnderTest());
         largest = List.of(MESSAGE, MESSAGE, SEGMENT / 4, 3 * SEGMENT / 4, 2 * SEGMENT)
                 .get(random.nextInt(5));
+        isFanOut = happens("fan-outs");
         park();
         long floodBytes = 2L * Math.max(SEGMENT, largest) + random.nextLong(random.nextBoolean() ? 1 : 8 * SEGMENT);
         if (happens("fills by another program")) {
@@ -75,6 +83,7 @@ final class FloodedDiskStory extends Story {
         store.messages.limitDisk(limit);
         parked = store.open(1);
         flood = store.open(2);
+        subscriber = store.open(3);
     }
 
     private void restart() throws IOException {
@@ -121,17 +130,33 @@ final class FloodedDiskStory extends Story {
     private void floodUntilAlarm() throws IOException {
         while (!store.isAlarmOn()) {
             assertThat(flooded).as("messages without an alarm").isLessThan(2_000);
-            publish(1);
+            publish(isFanOut ? 3 : 1);
         }
         publish(random.nextInt(60)); // Dead letters and replicated messages still arrive.
     }
 
     private void publish(long count) throws IOException {
         for (long i = 0; i < count; i++) {
-            flood.publish(flooded++, MESSAGE);
+            if (isFanOut && i + 2 < count) {
+                fanOut();
+                i += 2;
+            } else {
+                flood.publish(flooded++, MESSAGE);
+            }
             store.step();
         }
         store.settle();
+    }
+
+    /** Publishes a message that is as large as three others, so that its queues share it. */
+    private void fanOut() {
+        Message shared = StoreUnderTest.entry(0, 3 * MESSAGE).message().shared();
+        QueueEntry entry = new QueueEntry(shared, flooded++, QueueEntry.NEVER, 0);
+        List.of(flood, subscriber).forEach(queue -> queue.call(log -> log.append(entry, true)));
+    }
+
+    private void purgeFlood() {
+        List.of(flood, subscriber).forEach(queue -> queue.call(log -> log.deleteAll(0, flooded)));
     }
 
     /** The records of these delivery counts would fill two segments. */
@@ -145,7 +170,7 @@ final class FloodedDiskStory extends Story {
     }
 
     private void purge() throws IOException {
-        flood.call(log -> log.deleteAll(0, flooded));
+        purgeFlood();
         if (happens("power losses after the purge")) {
             for (int i = random.nextInt(40); i > 0; i--) {
                 store.step();
@@ -157,7 +182,7 @@ final class FloodedDiskStory extends Story {
                 store.disk.room(SEGMENT / 7); // The least that a start needs.
                 restart();
             }
-            flood.call(log -> log.deleteAll(0, flooded));
+            purgeFlood();
         }
         // The alarm may come and go while compaction runs.
         for (int millis = 0, quietMillis = 0; millis < 10_000 && quietMillis < 2_000; millis += 200) {

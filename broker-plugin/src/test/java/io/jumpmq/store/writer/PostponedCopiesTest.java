@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
+import io.jumpmq.session.amqp091.BasicFormat;
 import io.jumpmq.store.writer.StoreUnderTest.Log;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,16 +31,31 @@ class PostponedCopiesTest {
     private final List<Log> subscribers =
             LongStream.rangeClosed(1, QUEUES).mapToObj(store::open).toList();
     private final Log last = subscribers.get(QUEUES - 1);
+    private final Message shared =
+            StoreUnderTest.entry(0, PORTION / COPIES_PER_PORTION).message().shared();
 
     PostponedCopiesTest() throws IOException {}
 
+    /** The copies have headers of their own, as the dead letters of a fan-out do, so each is written whole. */
     @BeforeEach
     void fanOut() {
-        Message shared =
-                StoreUnderTest.entry(0, PORTION / COPIES_PER_PORTION).message().shared();
         Arrays.fill(shared.body(), (byte) 1); // A copy of the simulated disk omits zeros at the end of a file.
-        store.loop.run(() ->
-                subscribers.forEach(queue -> queue.log().append(new QueueEntry(shared, 0, QueueEntry.NEVER, 0), true)));
+        publishToAll(0, () -> shared.with(BasicFormat.INSTANCE.header(new byte[2])));
+    }
+
+    private void publishToAll(long position, Supplier<Message> copies) {
+        store.loop.run(() -> subscribers.forEach(
+                queue -> queue.log().append(new QueueEntry(copies.get(), position, QueueEntry.NEVER, 0), true)));
+    }
+
+    @Test
+    void referencesToOneContentNeedNoFurtherPortions() throws IOException {
+        store.settle();
+        publishToAll(1, () -> shared);
+
+        store.step();
+
+        assertThat(last.confirms).containsExactly(0L, 1L);
     }
 
     private long confirmedCopies() {

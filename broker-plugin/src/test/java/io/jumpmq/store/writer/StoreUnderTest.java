@@ -73,6 +73,7 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
     final Loop loop = new Loop(0, this);
     final StoreFailure failure = new StoreFailure(this::storeFailed);
     final CatalogJournal journal;
+    final MessageSegments segments;
     final DiskMessageStore messages;
 
     volatile boolean isDirectoryLost;
@@ -86,6 +87,11 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
     /** Opens a store with small segments that flushes before each confirm. */
     StoreUnderTest() throws IOException {
         this(Duration.ZERO, SEGMENT);
+    }
+
+    /** Opens the messages on a disk with the default settings. */
+    StoreUnderTest(SimulatedDisk disk) throws IOException {
+        this(disk, Duration.ZERO, SEGMENT, Parking.REAL);
     }
 
     StoreUnderTest(Duration flushEvery, long segmentBytes) throws IOException {
@@ -106,7 +112,7 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
         };
         Disk observed = observe(disk);
         SegmentFiles files = new SegmentFiles(observed, segmentBytes, chores, failure, clock);
-        MessageSegments segments = MessageSegments.open(observed, files, segmentBytes);
+        segments = MessageSegments.open(observed, files, segmentBytes);
         journal = CatalogJournal.open(
                 observe(catalogDisk), CatalogRecovery.read(catalogDisk, DamageHandler.REFUSED), JOURNAL_STEP);
         journal.snapshot(List.of(), Set.of());
@@ -132,7 +138,7 @@ final class StoreUnderTest implements LoopThread, DirectoryGuard {
     StoreUnderTest restart(SplittableRandom random) throws IOException {
         SimulatedDisk after = disk.crash(random);
         after.room(disk.usableBytes());
-        return new StoreUnderTest(after, Duration.ZERO, SEGMENT, Parking.REAL);
+        return new StoreUnderTest(after);
     }
 
     private Disk observe(Disk observed) {
