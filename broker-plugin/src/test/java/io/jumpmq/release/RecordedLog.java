@@ -74,10 +74,10 @@ public final class RecordedLog {
             }
             ByteBuffer payload = scan.buffer().slice(scan.payloadAt(), scan.length());
             if (Records.format(payload, 0) == StateFormat.INSTANCE.number()) {
-                stateKeys.add((int) StateFormat.kindOf(Records.message(payload, StateFormat.INSTANCE)));
+                stateKeys.add((int) StateFormat.kindOf(Records.message(payload, StateFormat.INSTANCE, null)));
             } else {
                 messages++;
-                headers.addAll(Records.message(payload, BasicFormat.INSTANCE)
+                headers.addAll(Records.message(payload, BasicFormat.INSTANCE, null)
                         .header()
                         .headers()
                         .toMap()

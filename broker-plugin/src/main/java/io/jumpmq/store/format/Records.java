@@ -348,7 +348,7 @@ public final class Records {
     }
 
     /** Begins the checksum of a record, to which the caller adds the payload. It is valid until the next call of this object. */
-    CRC32C beginChecksum(long salt, long offset) {
+    public CRC32C beginChecksum(long salt, long offset) {
         place.clear().putLong(salt).putLong(offset).flip();
         crc.reset();
         crc.update(place);
@@ -457,14 +457,18 @@ public final class Records {
         return at + STAMP_AT + ((in.getInt(at + STATE_AT) & STAMPED) == 0 ? 0 : STAMP_BYTES);
     }
 
-    /** Decodes a message's payload in the given format. The body is the rest of the payload. */
-    public static Message message(ByteBuffer payload, MessageFormat format) {
+    /**
+     * Decodes a message's payload in the given format.
+     *
+     * @param body null if the body is the rest of the payload
+     */
+    public static Message message(ByteBuffer payload, MessageFormat format, byte @Nullable [] body) {
         ByteBuffer in = payload.duplicate();
         in.position(exchangeAt(in, in.position()));
         String exchange = new String(bytes(in, Byte.toUnsignedInt(in.get())), UTF_8);
         byte[] key = bytes(in, Byte.toUnsignedInt(in.get()));
         byte[] header = bytes(in, in.getInt());
-        return new Message(exchange, key, format.header(header), bytes(in, in.remaining()));
+        return new Message(exchange, key, format.header(header), body != null ? body : bytes(in, in.remaining()));
     }
 
     /** The body size in a message's payload; null if the lengths in the payload are inconsistent. */

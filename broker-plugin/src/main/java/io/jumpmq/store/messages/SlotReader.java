@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +25,10 @@ public final class SlotReader {
     private static final int GAP = 32 << 10;
 
     /**
-     * The size up to which reads are combined. It fits the CPU cache, where the records are then checked and copied.
+     * The size up to which reads are combined, and the size of the pieces in which a larger record is read. It fits the CPU
+     * cache, where the records are then checked and copied.
      */
     private static final int WINDOW = 256 << 10;
-
-    /** A buffer that has grown beyond this for a large message is not kept. */
-    private static final int MAX_KEPT_BYTES = 2 << 20;
 
     private final Records records = new Records();
     private final Map<Integer, MessageFormat> formats;
@@ -120,13 +119,13 @@ public final class SlotReader {
     private void readRun(List<Slot> run, Map<Long, Message> contents, Read read) {
         Slot first = run.get(0);
         Slot last = run.get(run.size() - 1);
-        int length = (int) (last.offset() + last.size() - first.offset());
-        if (window.capacity() < length) {
-            window = ByteBuffer.allocateDirect(length <= WINDOW ? WINDOW : Math.max(MAX_KEPT_BYTES, length));
-        }
-        window.clear().limit(length);
+        long length = last.offset() + last.size() - first.offset();
         try {
-            first.segment().file.read(window, first.offset());
+            fill(first, first.offset(), length);
+            if (length > WINDOW) {
+                read.add(first, readLarge(first));
+                return;
+            }
         } catch (IOException e) {
             if (run.size() == 1) {
                 read.add(first, null);
@@ -135,7 +134,6 @@ public final class SlotReader {
             }
             return;
         }
-        window.flip();
         for (Slot slot : run) {
             int at = (int) (slot.offset() - first.offset());
             int payload = records.payloadLength(
@@ -145,22 +143,54 @@ public final class SlotReader {
             if (payload < 0) {
                 read.add(slot, null);
             } else if (content == null) {
-                read.add(slot, decode(slot, window.slice(at + Records.ENVELOPE, payload)));
+                read.add(slot, decode(slot, window.slice(at + Records.ENVELOPE, payload), null));
             } else if (shared == null) {
                 read.damaged.add(slot);
             } else {
                 read.add(slot, stored(slot, window.slice(at + Records.ENVELOPE, payload), shared));
             }
         }
-        if (window.capacity() > MAX_KEPT_BYTES) {
-            window = ByteBuffer.allocateDirect(WINDOW);
-        }
     }
 
-    /** Returns null if the message's format is unknown. */
-    private @Nullable Stored decode(Slot slot, ByteBuffer payload) {
+    /** Reads as much of a range of a slot's segment as fits into the window. */
+    private void fill(Slot slot, long from, long length) throws IOException {
+        if (window.capacity() == 0) {
+            window = ByteBuffer.allocateDirect(WINDOW);
+        }
+        slot.segment().file.read(window.clear().limit((int) Math.min(length, WINDOW)), from);
+        window.flip();
+    }
+
+    /** Moves the window over a record that begins at its start. Returns null if the record is unreadable. */
+    private @Nullable Stored readLarge(Slot slot) throws IOException {
+        int payload = window.getInt();
+        int checksum = window.getInt();
+        if (payload < slot.bodyBytes() || Records.padded(Records.ENVELOPE + payload) != slot.size()) {
+            return null;
+        }
+        byte[] head = new byte[payload - slot.bodyBytes()];
+        byte[] body = new byte[slot.bodyBytes()];
+        CRC32C crc = records.beginChecksum(slot.segment().salt(), slot.offset());
+        long next = slot.offset() + WINDOW;
+        for (byte[] part : List.of(head, body)) {
+            for (int from = 0; from < part.length; ) {
+                if (!window.hasRemaining()) {
+                    fill(slot, next, slot.offset() + slot.size() - next);
+                    next += WINDOW;
+                }
+                int length = Math.min(window.remaining(), part.length - from);
+                window.get(part, from, length);
+                crc.update(part, from, length);
+                from += length;
+            }
+        }
+        return (int) crc.getValue() == checksum ? decode(slot, ByteBuffer.wrap(head), body) : null;
+    }
+
+    /** Returns null if the message's format is unknown. For the body, see {@link Records#message}. */
+    private @Nullable Stored decode(Slot slot, ByteBuffer payload, byte @Nullable [] body) {
         MessageFormat format = formats.get(Records.format(payload, 0));
-        return format == null ? null : stored(slot, payload, Records.message(payload, format));
+        return format == null ? null : stored(slot, payload, Records.message(payload, format, body));
     }
 
     private static Stored stored(Slot slot, ByteBuffer payload, Message message) {

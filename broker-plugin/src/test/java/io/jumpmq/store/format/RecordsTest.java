@@ -52,7 +52,7 @@ class RecordsTest {
     void aRecordInTheOriginalEncodingIsRead() {
         ByteBuffer old = bytes(OLD);
         assertThat(Records.format(old, 0)).isEqualTo(BasicFormat.INSTANCE.number());
-        Message message = Records.message(old, BasicFormat.INSTANCE);
+        Message message = Records.message(old, BasicFormat.INSTANCE, null);
         assertThat(message.exchange()).isEqualTo("ex");
         assertThat(message.routingKeyText()).isEqualTo("key");
         assertThat(message.header().properties()).isEqualTo(PERSISTENT);
@@ -66,7 +66,7 @@ class RecordsTest {
         assertThat(RecordFormatter.type(other, 0)).isEqualTo("message");
         assertThat(RecordFormatter.what(other, 0, other.limit(), queue -> "q"))
                 .isEqualTo("q position 3 body 3 format " + PingFormat.INSTANCE.number());
-        assertThat(Records.message(other, PingFormat.INSTANCE).payload())
+        assertThat(Records.message(other, PingFormat.INSTANCE, null).payload())
                 .asString(UTF_8)
                 .isEqualTo("m");
     }

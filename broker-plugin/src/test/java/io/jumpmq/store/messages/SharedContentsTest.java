@@ -7,6 +7,8 @@ import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.queue.stored.Priorities;
 import io.jumpmq.broker.runtime.DamagedMessage;
 import io.jumpmq.session.amqp091.BasicFormat;
+import io.jumpmq.store.SimulatedDisk;
+import io.jumpmq.store.format.Records;
 import io.jumpmq.store.format.Segment;
 import io.jumpmq.store.messages.MessageSegments.Slot;
 import io.jumpmq.value.MessageProperties;
@@ -232,5 +234,22 @@ class SharedContentsTest {
         assertThat(log.index().liveBytes()).isGreaterThan(BODY);
         log.delete(1, 0);
         assertThat(log.index().liveBytes()).isZero();
+    }
+
+    /** The sizes put the end of the record around the end of the reader's first and second window. */
+    @ParameterizedTest
+    @ValueSource(ints = {256 << 10, 512 << 10})
+    void aRecordAboveTheReadersWindowIsVerifiedInPieces(int recordBytes) throws IOException {
+        small = new SmallLog(new SimulatedDisk(), 16 << 20);
+        log = small.log;
+        int bodyBytes = recordBytes - Records.messageSize(stored(0, message(0, 0)), "events".length());
+        Message[] messages = new Message[20];
+        for (int position = 0; position < messages.length; position++) {
+            messages[position] = fanOut(position, bodyBytes - 5 + position, 1 + position % 2);
+        }
+        assertHas(1, messages);
+
+        damage(slot(1, 18));
+        assertThat(read(1).damaged()).containsExactly(slot(1, 18));
     }
 }
