@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads what a {@link MessageWriter} has written. */
 public final class MessageReader {
+    private static final int ALL_SAME =
+            MessageWriter.SAME_EXCHANGE | MessageWriter.SAME_KEY | MessageWriter.SAME_HEADER;
+
     private final List<MessageFormat> formats;
     private String exchange = "";
     private byte[] key = {};
@@ -36,17 +39,18 @@ public final class MessageReader {
             read = format(in.readByte()).header(Wire.readBytes(in));
             header = read;
         }
-        Message message = withBody(in, read);
+        Message message = withBody(in, read, (same & ALL_SAME) == ALL_SAME);
         kept = (same & MessageWriter.KEEP_BODY) == 0 ? null : message.shared();
         return kept == null ? message : kept;
     }
 
-    private Message withBody(ByteBuf in, MessageHeader read) {
+    /** Equal copies are one object, by which the store recognizes a message that it has already written. */
+    private Message withBody(ByteBuf in, MessageHeader read, boolean hasSameFields) {
         if (kept == null || in.getInt(in.readerIndex()) != MessageWriter.KEPT_BODY) {
             return new Message(exchange, key, read, Wire.readBytes(in));
         }
         in.skipBytes(Integer.BYTES);
-        return kept.with(exchange, key, read);
+        return hasSameFields ? kept : kept.with(exchange, key, read);
     }
 
     private MessageFormat format(int number) {

@@ -38,4 +38,16 @@ class MessageReaderTest {
         assertThat(third.exchange()).isEqualTo("other");
         assertThat(pass(message()).sharedBody()).isNull();
     }
+
+    @Test
+    void equalCopiesOfAKeptBodyAreOneMessage() {
+        Message broadcast = message();
+        pass(broadcast);
+
+        Message kept = pass(broadcast);
+
+        assertThat(pass(broadcast)).isSameAs(kept);
+        assertThat(pass(broadcast.with("", new byte[] {1}, broadcast.header())).routingKey())
+                .containsExactly(1);
+    }
 }
