@@ -41,12 +41,7 @@ class GoodDayStoryTest {
         Seeds.from(1, 2).run(GoodDayStory::ofRingChanges, counts -> {
             for (OrdinaryApplication row : OrdinaryApplication.ON_CHANGING_RINGS) {
                 long seconds = counts.of(GoodDayWaits.secondsOfWaitsOf(row));
-                if (row.pollMillis == 0) {
-                    assertThat(seconds).as(row.name).isGreaterThan(10);
-                } else {
-                    // A queue that has never had a consumer ends each wait as soon as it learns of the change.
-                    assertThat(seconds).as(row.name).isBetween(1L, 20L);
-                }
+                assertThat(seconds).as(row.name).isGreaterThan(10);
             }
             assertThat(counts.of(GoodDayWaits.STAYING_KEYS)).isPositive();
         });

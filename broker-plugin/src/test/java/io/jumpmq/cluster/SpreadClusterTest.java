@@ -148,6 +148,7 @@ class SpreadClusterTest extends ReplicationScenario {
         assertThat(handOvers(0, 1, 2)).isEqualTo(4);
 
         spread(false);
+        run(1); // The nodes read the rings 250 ms after a change, and a queue reacts to a new worker sooner.
         new Worker(1, isPrefetchShared);
         run(6);
         assertThat(shares()).containsExactly(2, 2, 2, 0);
