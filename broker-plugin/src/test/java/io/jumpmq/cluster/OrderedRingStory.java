@@ -88,6 +88,11 @@ final class OrderedRingStory extends Story {
         for (int i = 0; i < STEPS; i++) {
             if (i == probeStep) {
                 probeKeysThatStay();
+                if (declared != Declared.NOTHING) {
+                    // Few random pauses and crashes meet a ring wait.
+                    QUEUES.forEach(queue -> act(queue, Action.PAUSE));
+                    crash(pick(cluster.nodes()));
+                }
             }
             step(pick(cluster.nodes()), pick(cluster.nodes()));
             for (int ticks = random.nextInt(oneIn(10) ? 150 : 10); ticks > 0; ticks--) {
