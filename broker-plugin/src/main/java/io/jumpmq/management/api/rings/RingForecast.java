@@ -158,6 +158,7 @@ public final class RingForecast<D> {
         }
         DestinationState slowest = awaited.stream()
                 .max(Comparator.<DestinationState>comparingDouble(RingForecast::secondsToSettle)
+                        .thenComparingLong(DestinationState::stuckKeys)
                         .thenComparingLong(DestinationState::backlog))
                 .orElseThrow();
         double seconds = secondsToSettle(slowest);
@@ -179,7 +180,7 @@ public final class RingForecast<D> {
         String until = "until " + slowest.name().destination() + " has settled "
                 + (messages == null ? "its messages" : Amounts.counted(messages, "message")) + ".";
         if (!Double.isFinite(seconds)) {
-            return wait + until + " That queue " + (messages == null ? "is down." : "has settled nothing recently.");
+            return wait + until + " That queue " + obstacle(slowest);
         }
         return wait
                 + (seconds < 1
@@ -187,15 +188,25 @@ public final class RingForecast<D> {
                         : "for about " + Amounts.count(Math.round(seconds)) + " s, " + until);
     }
 
+    private static String obstacle(DestinationState queue) {
+        String risk = " If the wait times out, moved keys may be processed out of order.";
+        if (queue.messages() == null) {
+            return "is down." + risk;
+        } else if (queue.stuckKeys() > 0) {
+            return "has " + Amounts.counted(queue.stuckKeys(), "stuck key") + "." + risk;
+        }
+        return "has settled nothing recently." + (queue.lacksConsumers() ? risk : "");
+    }
+
     /**
      * Estimates how long a queue needs to settle its backlog. The result is infinite for a queue that is down, or that
-     * has a backlog and settles nothing.
+     * has a backlog and settles nothing. The rate of the other keys says nothing about a stuck key, so that makes it infinite too.
      */
     private static double secondsToSettle(DestinationState queue) {
         if (queue.messages() == null) {
             return Double.POSITIVE_INFINITY;
         }
-        return queue.backlog() == 0 ? 0 : queue.backlog() / queue.settleRate();
+        return queue.backlog() == 0 ? 0 : queue.backlog() / (queue.stuckKeys() > 0 ? 0 : queue.settleRate());
     }
 
     private static OptionalLong parse(@Nullable String hash) {

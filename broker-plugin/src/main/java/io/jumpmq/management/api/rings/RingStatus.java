@@ -51,6 +51,7 @@ final class RingStatus {
             "messages",
             "messages_ready",
             "messages_unacknowledged",
+            "stuck_keys",
             "consumers",
             "message_stats"));
 
@@ -256,6 +257,7 @@ final class RingStatus {
                         .of(call.at("exchange"), DestinationKind.of(destination), destination.name())
                         .pinned(),
                 settleRate(queue),
+                Listing.number(counts, "stuck_keys"),
                 replication == null ? null : Listing.map(replication));
     }
 

@@ -21,6 +21,7 @@ public record DestinationState(
         @Nullable Long consumers,
         boolean pinned,
         double settleRate,
+        long stuckKeys,
         @Nullable Map<String, @Nullable Object> replication) {
     /** A destination whose backlog has not been asked for. */
     public static DestinationState withoutBacklog(
@@ -29,7 +30,7 @@ public record DestinationState(
             @Nullable String state,
             @Nullable Long consumers,
             boolean pinned) {
-        return new DestinationState(name, node, state, null, null, null, consumers, pinned, 0, null);
+        return new DestinationState(name, node, state, null, null, null, consumers, pinned, 0, 0, null);
     }
 
     public DestinationState unpinned() {
@@ -43,6 +44,7 @@ public record DestinationState(
                 consumers,
                 false,
                 settleRate,
+                stuckKeys,
                 replication);
     }
 

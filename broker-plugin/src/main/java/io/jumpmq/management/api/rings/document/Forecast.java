@@ -55,7 +55,7 @@ public record Forecast(
      * The queue that loses keys and needs longest to settle its backlog.
      *
      * @param messages null if the queue is down
-     * @param seconds null if the queue is down or settles nothing
+     * @param seconds null if the queue is down, settles nothing or has stuck keys
      * @param timeout the ring's timeout in milliseconds; 0 if it has none
      * @param withoutConsumers all queues that lose keys, and have a backlog and no consumer
      * @param description the estimate in words
