@@ -361,6 +361,13 @@ play({
     assert.deepStrictEqual(await offered(RING), ['Add']);
     await api('PUT', ['permissions', '/', 'anna'], ALL);
     await eventually(async () => assert.ok((await offered(RING)).includes('Unpin…')));
+
+    // The queue that holds a delayed exchange's messages can only be peeked at, and needs no consumer.
+    await api('PUT', ['exchanges', '/', 'later'], {type: 'x-delayed-message', arguments: {'x-delayed-type': 'fanout'}});
+    await api('POST', ['exchanges', '/', 'later', 'publish'], {routing_key: '', payload: 'x', payload_encoding: 'string', properties: {headers: {'x-delay': 3_600_000}}});
+    assert.deepStrictEqual(await offered(['queues', '/', 'amq.delayed.later']), []);
+    await choose(page, 'Peek at a message');
+    await eventually(async () => assert.match(await page.locator('.queue-summary').innerText(), /^running\s+1 ready/));
     await window.close();
   },
 

@@ -25,10 +25,13 @@ function allows(pattern = "", name) {
     }
 }
 
+/** The name of the delayed exchange whose messages this queue holds, or undefined. Nobody may use such a queue directly. */
+export const delayedExchangeOf = queue => /^amq\.delayed\.(.*)/s.exec(queue)?.[1];
+
 /** Whether the user may do all of "configure", "write" and "read" that are given. A name of null stands for some name, and a `vhost` of "" for some virtual host. */
 export function may(vhost, name, ...operations) {
     const isMeant = one => (vhost === "" || one.name === vhost) && one.read !== undefined;
-    return access.vhosts.some(one => isMeant(one) && operations.every(operation => allows(one[operation], name)));
+    return !delayedExchangeOf(name) && access.vhosts.some(one => isMeant(one) && operations.every(operation => allows(one[operation], name)));
 }
 
 /** Whether the user may change a destination's weight on a ring. */

@@ -1,6 +1,6 @@
 // Queues: the list, and one of them.
 
-import { may, vhostChoice } from "./access.js";
+import { delayedExchangeOf, may, vhostChoice } from "./access.js";
 import { ActionMenu } from "./action-menu.js";
 import { argumentsEditor } from "./arguments.js";
 import { bindFrom, bindingsTable } from "./bindings.js";
@@ -193,13 +193,15 @@ export function queuePage(view) {
     const charts = chartsCard(view, QUEUED_MESSAGES, messageRates("publish", "deliver_get", "ack", "redeliver"), FAILURES);
     const summary = h("p", { class: "queue-summary" });
     const [reads, changes, configures] = [view.may("read"), view.may("read", "write"), view.may("configure")];
+    const delayedExchange = delayedExchangeOf(name);
+    const peeks = delayedExchange ? view.has("administrator") || may(vhost, delayedExchange, "read") : reads;
     const passesOn = reads && may(vhost, null, "write");
     const conditions = { "if-unused": "Only if it has no consumers", "if-empty": "Only if it is empty" };
     const deletion = deleteForm(view, "queues", "Queue", acceptsQueueDeletion, { conditions });
     const menu = new ActionMenu({
         Messages: {
-            publish: may(vhost, "amq.default", "write") && { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
-            peek: reads && { title: "Peek at a message", content: peekForm(view, vhost, name, stuck.actions, () => paused.hasChildNodes()) },
+            publish: !delayedExchange && may(vhost, "amq.default", "write") && { title: "Publish a message", content: publishForm(view, vhost, "amq.default", name) },
+            peek: peeks && { title: "Peek at a message", content: peekForm(view, vhost, name, stuck.actions, () => paused.hasChildNodes()) },
             get: reads && { title: "Get messages", content: getForm(view, vhost, name) },
             redrive: passesOn && { title: "Return dead letters to their origin", content: redriveForm(view, vhost, name) },
             move: passesOn && { title: "Move messages", content: moveForm(view, vhost, name) },

@@ -1,5 +1,6 @@
 // The name and the colour of each problem, which are the same on all pages.
 
+import { delayedExchangeOf } from "./access.js";
 import { badge } from "./parts.js";
 
 const TONES = { critical: "bad", warning: "change", info: "plain" };
@@ -40,5 +41,5 @@ export function queueProblem(queue) {
     } else if (queue.stuck_keys > 0) {
         return derived("stuck_keys");
     }
-    return queue.consumers === 0 && queue.messages_ready > 0 ? derived("no_consumers", "warning") : null;
+    return queue.consumers === 0 && queue.messages_ready > 0 && !delayedExchangeOf(queue.name) ? derived("no_consumers", "warning") : null;
 }
