@@ -2,7 +2,8 @@
 'use strict';
 const assert = require('assert');
 const path = require('path');
-const {shots, api, locate, declareRing, eventually, unfold, choose, press, amend, openAt, play} = require('./web-ui-harness');
+const amqp = require('amqplib');
+const {shots, ALL, api, locate, declareRing, eventually, unfold, choose, press, amend, openAt, play} = require('./web-ui-harness');
 
 const SCREEN = {width: 1280, height: 720};
 
@@ -150,7 +151,7 @@ const actions = connection => [
     grow: () => publish(4, 'source', ''),
   },
   {
-    button: 'Close the connection…', route: ['connections', connection], says: 'worker[^]*exclusive queues with # messages: private',
+    button: 'Close the connection…', route: ['connections', connection], says: 'worker[^]*deletes # messages[^]*: private',
     given: () => fill('private', 3),
     grow: () => fill('private', 4),
   },
@@ -194,7 +195,29 @@ const actions = connection => [
   {button: 'Remove…', route: ['limits'], says: 'will have no limit max-connections'},
   {button: 'Delete plain…', route: ['policies'], says: 'Delete this policy'},
   {button: 'Clear…', route: ['users', 'bob'], says: 'will lose access'},
-  {button: 'Delete…', route: ['users', 'bob'], says: 'Delete this user', prepare: page => unfold(page, 'Delete this user')},
+  {
+    button: 'Delete…', route: ['users', 'bob'], says: 'deletes # messages[^]*: bobs',
+    given: async () => {
+      await api('PUT', ['permissions', '/', 'bob'], ALL);
+      const {port} = (await api('GET', ['overview'])).listeners.find(one => one.protocol === 'amqp');
+      const client = (await amqp.connect(`amqp://bob:bob@127.0.0.1:${port}`)).on('error', () => {});
+      const channel = await client.createChannel();
+      await channel.assertQueue('bobs', {autoDelete: true});
+      await channel.consume('bobs', () => {});
+      await fill('bobs', 3);
+    },
+    prepare: page => unfold(page, 'Delete this user'),
+    grow: () => fill('bobs', 4),
+  },
+  {
+    button: 'Import…', route: ['definitions'], says: 'Queue \'imported\': The length limit drops the oldest messages at once: # of',
+    given: () => declare('imported').then(() => fill('imported', 3)),
+    prepare: page => {
+      const policies = [{vhost: '/', name: 'imported', pattern: '^imported$', definition: {'max-length': 0}}];
+      return page.getByLabel('File').setInputFiles({name: 'limit.json', mimeType: 'application/json', buffer: Buffer.from(JSON.stringify({policies}))});
+    },
+    grow: () => fill('imported', 4),
+  },
 ];
 
 const scenarios = {
@@ -209,15 +232,24 @@ const scenarios = {
     const tried = new Set(all.map(action => `${action.route[0]}: ${action.button}`));
     // These pages share the buttons of another page.
     ['queues: Unbind…', 'vhosts: Clear…'].forEach(shared => tried.add(shared));
+    // These forms lead to a question or another form, but destroy nothing.
+    ['queues: Redrive…', 'queues: Manage…', 'queues: Preview…'].forEach(harmless => tried.add(harmless));
     for (const route of await allPages(page)) {
       await load(window, ...route);
-      const found = await page.locator('#content button.danger').evaluateAll(buttons => buttons.map(one => one.ariaLabel ?? one.textContent));
+      const asking = page.locator('#content form button:not([type=button])', {hasText: /…$/});
+      const found = await page.locator('#content button.danger').or(asking).evaluateAll(buttons => buttons.map(one => one.ariaLabel ?? one.textContent));
       assert.deepStrictEqual(found.filter(name => !tried.has(`${route[0]}: ${name}`)), [], `add these buttons of ${route} to the actions`);
     }
 
+    await load(window, 'queues', '/', 'r1');
+    await button(await choose(page, 'Purge or delete this queue'), 'Purge…').press('Enter');
+    await question(page, /Purge this queue/, 'by keyboard');
+    await page.keyboard.press('Escape');
+    await page.locator('button:focus', {hasText: 'Purge…'}).waitFor();
+
     let changes = [];
     page.on('request', request => {
-      const isPreview = request.method() === 'GET' || request.url().endsWith('/preview') || request.postData()?.includes('"dry_run":true');
+      const isPreview = request.method() === 'GET' || /[/-]preview$/.test(request.url()) || request.postData()?.includes('"dry_run":true');
       if (!isPreview) changes.push(`${request.method()} ${request.url()}`);
     });
     for (const action of all) {

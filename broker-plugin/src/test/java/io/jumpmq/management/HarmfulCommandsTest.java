@@ -4,15 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultConsumer;
 import io.jumpmq.app.JumpMq;
 import io.jumpmq.cli.CommandLineRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -110,21 +116,69 @@ class HarmfulCommandsTest {
     }
 
     @Test
-    void closingAConnectionCountsTheMessagesOfItsExclusiveQueues() throws Exception {
+    void closingConnectionsCountsTheMessagesOfTheQueuesThatEndWithThem() throws Exception {
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(broker.uri());
-        try (Connection connection = factory.newConnection()) {
-            connection.createChannel().queueDeclare("private", false, true, false, null);
+        try (Connection first = factory.newConnection("first");
+                Connection second = factory.newConnection("second")) {
+            first.createChannel().queueDeclare("private", false, true, false, null);
+            consumeAutoDeleteQueue(first, "alone");
+            consumeAutoDeleteQueue(first, "together");
+            consumeAutoDeleteQueue(second, "together");
             publish(2, "amq.default", "private");
-            declare("shared", 3);
-            String name = api.get("connections").json().path(0).path("name").asText();
+            publish(4, "amq.default", "alone");
+            publish(8, "amq.default", "together");
+            declare("lasting", 1);
+            String name = api.get("connections?name=first&page=1")
+                    .json()
+                    .at("/items/0/name")
+                    .asText();
 
-            for (String[] command :
-                    List.of(ctl("close_connection", name, "why"), ctl("close_all_connections", "why"))) {
-                assertThat(CommandLineRun.answering("n", command).err()).contains("This deletes 2 messages.");
+            assertThat(CommandLineRun.answering("n", ctl("close_connection", name, "why"))
+                            .err())
+                    .containsSubsequence("This deletes 6 messages", ": alone, private.");
+            for (String[] command : List.of(ctl("close_all_connections", "why"), ctl("delete_user", "guest"))) {
+                assertThat(CommandLineRun.answering("n", command).err())
+                        .containsSubsequence("This deletes 14 messages", ": together, alone, private.");
             }
             assertThat(messages("private")).isEqualTo(2);
+
+            api.put("users/other", "{\"password\": \"p\", \"tags\": \"management\"}");
+            api.put("permissions/%2F/other", "{\"configure\": \"\", \"write\": \"\", \"read\": \"\"}");
+            assertThat(api.as("other", "p")
+                            .post("connections-preview", "{\"user\": \"guest\"}")
+                            .expect(200)
+                            .json()
+                            .path("losses"))
+                    .isEmpty();
         }
+    }
+
+    private static void consumeAutoDeleteQueue(Connection connection, String queue) throws IOException {
+        Channel channel = connection.createChannel();
+        channel.queueDeclare(queue, true, false, true, null);
+        channel.basicConsume(queue, false, new DefaultConsumer(channel));
+    }
+
+    @Test
+    void anImportNamesTheMessagesThatItsPoliciesDrop(@TempDir Path folder) throws IOException {
+        declare("q", 5);
+        declare("r", 3);
+        Path file = Files.writeString(folder.resolve("definitions.json"), """
+                {"policies": [
+                   {"vhost": "/", "name": "cap", "pattern": "^q", "definition": {"max-length": 1}},
+                   {"vhost": "/", "name": "skipped", "pattern": "^q", "priority": 1, "definition": {"shards-per-node": 1}}],
+                 "parameters": [
+                   {"vhost": "/", "component": "operator_policy", "name": "cap", "value": {"pattern": "^r", "definition": {"max-length": 2}}}]}""");
+
+        CommandLineRun refused = CommandLineRun.answering("n", ctl("import_definitions", file.toString()));
+
+        assertThat(refused.err()).containsSubsequence("Queue 'q'", "4 of 5", "Queue 'r'", "1 of 3", "Import anyway?");
+        assertThat(refused.code()).isOne();
+        assertThat(messages("q")).isEqualTo(5);
+        assertThat(CommandLineRun.of(ctl("import_definitions", file.toString())).err())
+                .contains("4 of 5");
+        await().until(() -> messages("q") == 1 && messages("r") == 2);
     }
 
     @ParameterizedTest

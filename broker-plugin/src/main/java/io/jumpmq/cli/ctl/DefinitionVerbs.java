@@ -60,6 +60,7 @@ final class DefinitionVerbs {
         String file = arguments.isEmpty() ? "-" : arguments.get(0);
         byte[] definitions = read(ctl, file);
         ctl.banner("Importing definitions in JSON from " + (file.equals("-") ? "standard input" : "a file") + " ...");
+        Previews.confirmImport(ctl, Definitions.parse(definitions));
         JsonNode report = send(ctl, definitions);
         if (ctl.skipIfUnchanged && !report.has("unchanged")) {
             ctl.console().printError("Warning: this broker ignores --skip-if-unchanged, and has imported the file");

@@ -1,5 +1,6 @@
 package io.jumpmq.cli.ctl;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.jumpmq.cli.common.ExitCodes;
@@ -7,8 +8,6 @@ import io.jumpmq.cli.common.HarmQuestion;
 import io.jumpmq.cli.http.ManagementClient;
 import io.jumpmq.cli.http.ManagementException;
 import io.jumpmq.text.Amounts;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,7 +21,7 @@ import java.util.stream.Stream;
  */
 final class Previews {
     /** The answers of a broker that has no preview, such as RabbitMQ, and those to a request that the verb's own will repeat. */
-    private static final Set<Integer> NO_PREVIEW = Set.of(400, 401, 403, 404, 405, 406);
+    private static final Set<Integer> NO_PREVIEW = Set.of(400, 401, 403, 404, 405, 406, 413);
 
     private Previews() {}
 
@@ -42,6 +41,15 @@ final class Previews {
 
     static void confirmPolicyChange(CtlCommand ctl, Supplier<JsonNode> preview) {
         confirm(ctl, HarmQuestion.aboutLosses("Change the policies anyway?", () -> ifAvailable(preview)));
+    }
+
+    /** Sends only the policies, because a broker without this preview may close the connection on a large body. */
+    static void confirmImport(CtlCommand ctl, JsonNode definitions) {
+        String path = ManagementClient.path("definitions-preview");
+        ObjectNode policies = definitions.<ObjectNode>deepCopy().retain("policies", "parameters");
+        if (policies.valueStream().anyMatch(section -> !section.isEmpty())) {
+            confirm(ctl, HarmQuestion.aboutLosses("Import anyway?", () -> ifAvailable(() -> ctl.client().post(path, policies))));
+        }
     }
 
     static void confirmPurge(CtlCommand ctl, String queue) {
@@ -65,26 +73,21 @@ final class Previews {
     }
 
     static void confirmClose(CtlCommand ctl, List<String> connections) {
-        confirmLoss(
-                ctl,
-                "The broker deletes a closed connection's exclusive queues. Close anyway?",
-                () -> exclusiveQueues(ctl, connections),
-                "messages");
+        confirmClosing(ctl, "Close anyway?", Map.of("names", connections));
     }
 
-    private static Stream<JsonNode> exclusiveQueues(CtlCommand ctl, List<String> connections) {
-        Map<String, Set<String>> byVhost = new HashMap<>();
-        for (String name : connections) {
-            JsonNode connection = read(ctl, ManagementClient.path("connections", name));
-            for (JsonNode queue : connection.path("exclusive_queues")) {
-                byVhost.computeIfAbsent(connection.path("vhost").asText(), vhost -> new HashSet<>())
-                        .add(queue.asText());
-            }
+    static void confirmUserDeletion(CtlCommand ctl, String user) {
+        confirmClosing(ctl, "Delete the user, and close its connections?", Map.of("user", user));
+    }
+
+    private static void confirmClosing(CtlCommand ctl, String question, Map<String, ?> selection) {
+        if (ctl.mayAsk()) {
+            String path = ManagementClient.path("connections-preview");
+            confirm(
+                    ctl,
+                    HarmQuestion.aboutLosses(
+                            question, () -> ifAvailable(() -> ctl.client().post(path, selection))));
         }
-        return byVhost.entrySet().stream()
-                .flatMap(owned -> queuesOf(ctl, owned.getKey())
-                        .filter(queue ->
-                                owned.getValue().contains(queue.path("name").asText())));
     }
 
     private static Stream<JsonNode> queuesOf(CtlCommand ctl, String vhost) {

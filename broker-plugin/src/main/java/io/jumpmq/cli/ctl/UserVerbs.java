@@ -87,6 +87,7 @@ final class UserVerbs {
     private static void deleteUser(CtlCommand ctl, List<String> arguments) {
         ctl.banner("Deleting user \"" + arguments.get(0) + "\" ...");
         require(ctl, arguments.get(0));
+        Previews.confirmUserDeletion(ctl, arguments.get(0));
         ctl.client().delete(ManagementClient.path("users", arguments.get(0)));
     }
 

@@ -39,6 +39,7 @@ import io.jumpmq.management.api.parameters.ShovelResources;
 import io.jumpmq.management.api.problems.ProblemHistory;
 import io.jumpmq.management.api.problems.ProblemRecorder;
 import io.jumpmq.management.api.problems.ProblemResources;
+import io.jumpmq.management.api.queues.ClosingPreviews;
 import io.jumpmq.management.api.queues.PauseResources;
 import io.jumpmq.management.api.queues.PolicyPreviews;
 import io.jumpmq.management.api.queues.QueueChangeResources;
@@ -110,6 +111,7 @@ public final class ApiRoutes {
         new UserLimitResources(node).addTo(routes);
         new PolicyResources().addTo(routes);
         new PolicyPreviews(queues).addTo(routes);
+        new ClosingPreviews(queues, withRouters, statistics).addTo(routes);
         new ParameterResources(node).addTo(routes);
         new ShovelResources(node, gathering).addTo(routes.withoutQuorum());
         new GlobalParameterResources(node).addTo(routes);

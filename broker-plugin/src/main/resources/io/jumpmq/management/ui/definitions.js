@@ -2,9 +2,9 @@
 
 import { vhostChoice } from "./access.js";
 import { download } from "./api.js";
-import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { field, form } from "./forms.js";
+import { acceptsImport } from "./harm.js";
 import { notice } from "./notices.js";
 import { card, table } from "./parts.js";
 
@@ -57,13 +57,7 @@ export function definitionsPage(view) {
                 fields: [field("Into", to), field("File", file)],
                 submit: async () => {
                     const chosen = file.files[0];
-                    const sure = await confirm({
-                        title: "Import these definitions?",
-                        told: "The file replaces the users, permissions, policies and shovels that have the same names, and sets the weights that are not pinned.",
-                        name: chosen.name,
-                        button: "Import",
-                    });
-                    if (sure) {
+                    if (await acceptsImport(view, path(to.value).slice(1), chosen)) {
                         patch(result);
                         // As bytes: the broker detects the encoding, and reports what is wrong with the file.
                         const report = await view.send("POST", path(to.value), { body: chosen, query: { report: true } });

@@ -90,9 +90,14 @@ export function form({ fields, button, kind = "primary", submit, isInline = fals
     const press = h("button", { class: kind }, button);
     const onsubmit = async event => {
         event.preventDefault();
+        const hadFocus = document.activeElement === press;
         press.disabled = true;
         await attempt(submit);
         press.disabled = false;
+        // A disabled button loses the focus, which would send a keyboard's user back to the top of the page.
+        if (hadFocus && document.activeElement === document.body) {
+            press.focus({ preventScroll: true });
+        }
     };
     return h("form", { class: isInline ? "inline" : "form", onsubmit }, fields, h("div", { class: "actions" }, press));
 }

@@ -2,7 +2,7 @@
 
 import { confirm, confirmHarm } from "./dialogs.js";
 import { h } from "./dom.js";
-import { counted, percent, someOf } from "./format.js";
+import { counted, percent } from "./format.js";
 import { isDown } from "./outage.js";
 import { banner } from "./parts.js";
 import { confirmRingChange, previewWeights, warningBanners } from "./ring-forecast.js";
@@ -91,35 +91,41 @@ export async function acceptsUnbind(view, binding) {
         : confirm({ ...question, told: "Messages will no longer be routed through this binding." });
 }
 
-export function acceptsClose(view, name) {
-    const preview = async () => {
-        const [connection, channels] = await Promise.all([view.get(["connections", name]), view.get(["connections", name, "channels"])]);
-        const exclusive = new Set(connection.exclusive_queues);
-        const queues = exclusive.size > 0 ? await view.get(["queues", connection.vhost], { columns: "name,messages" }) : [];
-        const owned = queues.filter(queue => exclusive.has(queue.name));
-        return { connection, channels, owned, lost: sum(owned.map(queue => queue.messages)) };
-    };
-    const told = ({ connection, channels, owned, lost }) => [
-        line(`Client: ${connection.user_provided_name ?? name}. Most clients reconnect automatically.`),
-        owned.length > 0 && line(`This deletes its exclusive queues with ${counted(lost, "message")}: ${someOf(owned.map(queue => queue.name))}.`),
-        line(`Queues take back its ${counted(sum(channels.map(channel => channel.messages_unacknowledged)), "unacknowledged message")}.`),
-    ];
-    return confirmHarm({ title: "Close this connection?", button: "Close the connection", kind: "danger", preview, told, harm: found => found.lost });
+export async function acceptsClose(view, name) {
+    const [connection, channels] = await Promise.all([view.get(["connections", name]), view.get(["connections", name, "channels"])]);
+    const introduction = `Client: ${connection.user_provided_name ?? name}. Most clients reconnect automatically.`;
+    const held = `The queues that remain take back its ${counted(sum(channels.map(channel => channel.messages_unacknowledged)), "unacknowledged message")}.`;
+    return confirmLosses({ title: "Close this connection?", button: "Close the connection", kind: "danger" }, `${introduction} ${held}`, closing(view, { names: [name] }));
 }
 
-/** The broker's `losses` in the preview of a change of a queue or a policy. */
+export function acceptsUserDeletion(view, name) {
+    const question = { title: "Delete this user?", button: "Delete the user", name };
+    return confirmLosses(question, "This user will no longer be able to log in, and its connections will be closed.", closing(view, { user: name }));
+}
+
+/** @param scope the virtual host that receives the file, as a part of a path */
+export function acceptsImport(view, scope, file) {
+    const effect = "The file replaces the users, permissions, policies and shovels that have the same names, and sets the weights that are not pinned.";
+    const preview = () => view.send("POST", ["definitions-preview", ...scope], { body: file });
+    return confirmLosses({ title: "Import these definitions?", button: "Import", name: file.name }, effect, preview);
+}
+
+/** The broker's `losses` in a preview. */
 export const lossBanners = ({ losses }) => losses.map(text => banner("critical", text, "Loss:", text));
 export const lossHarm = ({ messages_dropped: dropped, losses }) => dropped + losses.length;
+
+const confirmLosses = (question, effect, preview) => confirmHarm({ ...question, preview, told: found => [line(effect), lossBanners(found)], harm: lossHarm });
+const closing = (view, body) => () => view.send("POST", ["connections-preview"], { body });
 
 /** Asks only if the policy makes queues lose something. */
 export async function acceptsPolicy(view, path, body) {
     const preview = () => view.send("POST", [...path, "preview"], { body });
-    return lossHarm(await preview()) === 0 || confirmHarm({ title: "Save this policy?", button: "Save", preview, told: lossBanners, harm: lossHarm });
+    return lossHarm(await preview()) === 0 || confirmLosses({ title: "Save this policy?", button: "Save" }, null, preview);
 }
 
 export function acceptsPolicyDeletion(view, path) {
-    const told = found => [line("It will no longer apply to the queues and exchanges that it matches."), lossBanners(found)];
-    return confirmHarm({ title: "Delete this policy?", button: "Delete the policy", name: path.at(-1), preview: () => view.get([...path, "deletion"]), told, harm: lossHarm });
+    const question = { title: "Delete this policy?", button: "Delete the policy", name: path.at(-1) };
+    return confirmLosses(question, "It will no longer apply to the queues and exchanges that it matches.", () => view.get([...path, "deletion"]));
 }
 
 export function acceptsShovelDeletion(view, { vhost, name }) {

@@ -1,10 +1,10 @@
 // Users and what they may do.
 
 import { remember } from "./api.js";
-import { confirm } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { addForm, deleteForm, editForm } from "./editor.js";
 import { checkbox, field, folded, group, textInput } from "./forms.js";
+import { acceptsUserDeletion } from "./harm.js";
 import { badge, card, table } from "./parts.js";
 import { permissionCards } from "./permissions.js";
 import { href } from "./routes.js";
@@ -68,13 +68,12 @@ export function userPage(view) {
     const what = h("div");
     const permissions = permissionCards(view, "user", name);
     const change = editForm(view, userKind(view));
-    const accepts = () => confirm({ title: "Delete this user?", told: "This user will no longer be able to log in.", name, button: "Delete the user" });
     view.title(name);
     view.add(
         card("User", what),
         ...permissions.elements,
         folded("Change tags and password", change.element),
-        folded("Delete this user", deleteForm(view, "users", "User", accepts, { note: "Its permissions will be deleted too." })),
+        folded("Delete this user", deleteForm(view, "users", "User", acceptsUserDeletion, { note: "Its permissions will be deleted too." })),
     );
     view.live(async () => {
         const user = await view.get(["users", name]);

@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
@@ -216,17 +215,7 @@ public final class ConnectionResources {
     }
 
     private Answer oneConnection(Call call) {
-        ConnectionInfo found = one(call);
-        Map<String, @Nullable Object> map = connection(found, SampleRanges.of(call));
-        map.put(
-                "exclusive_queues",
-                Stream.ofNullable(node.broker().catalog().vhost(found.vhost()))
-                        .flatMap(VirtualHost::ordinaryQueues)
-                        .filter(queue -> found.id().equals(queue.owner()))
-                        .map(QueueRecord::name)
-                        .sorted()
-                        .toList());
-        return Listing.of(call, map);
+        return Listing.of(call, connection(one(call), SampleRanges.of(call)));
     }
 
     private Answer oneChannel(Call call) {
