@@ -368,6 +368,17 @@ play({
     assert.deepStrictEqual(await offered(['queues', '/', 'amq.delayed.later']), []);
     await choose(page, 'Peek at a message');
     await eventually(async () => assert.match(await page.locator('.queue-summary').innerText(), /^running\s+1 ready/));
+
+    // No link leads to a page that the user may not open.
+    await api('PUT', ['policies', '/', 'capped'], {pattern: '^jobs$', definition: {'max-length': 9}});
+    await api('PUT', ['users', 'anna'], {password: 'secret', tags: 'management'});
+    await page.locator('#navigation').getByText('Nodes').waitFor({state: 'detached'});
+    const open = (await menuPages(page)).flat();
+    for (const route of [['overview'], QUEUE, RING, EXCHANGE]) {
+      await show(window, ...route);
+      const targets = await page.locator('#content a[href]').evaluateAll(links => links.map(link => link.hash.split('/')[1]));
+      assert.deepStrictEqual(targets.filter(target => !open.includes(target)), [], `${route}`);
+    }
     await window.close();
   },
 

@@ -17,6 +17,11 @@ export const accessTo = vhost => JSON.stringify([access.tags, access.vhosts.find
 
 export const hasTag = (...tags) => tags.some(tag => access.tags.includes(tag));
 
+/** The tags that open a page, besides "administrator". The other pages are open to all users. */
+const PAGE_TAGS = { nodes: ["monitoring"], routers: ["monitoring"], shovels: ["monitoring", "policymaker"], policies: ["policymaker"], users: [], limits: [], definitions: [] };
+
+export const mayOpen = page => !Object.hasOwn(PAGE_TAGS, page) || hasTag("administrator", ...PAGE_TAGS[page]);
+
 function allows(pattern = "", name) {
     try {
         return !["", "^$"].includes(pattern) && (name === null || new RegExp(pattern, "su").test(name));

@@ -1,6 +1,6 @@
 // Log in, choose the page that the address names, keep it up to date.
 
-import { accessTo, hasTag, loadAccess, may, vhostChoice } from "./access.js";
+import { accessTo, hasTag, loadAccess, may, mayOpen, vhostChoice } from "./access.js";
 import { showAlarms } from "./alarms.js";
 import { ApiError, call, forget, remember, remembered } from "./api.js";
 import { h, inert, patch } from "./dom.js";
@@ -31,20 +31,20 @@ const LATE_SECONDS = 15;
 // By first segment of the address: the list, and the page of one, with the number of names it takes.
 const PAGES = {
     overview: { title: "Overview", list: overviewPage },
-    nodes: { title: "Nodes", list: nodesPage, one: nodePage, names: 1, tags: ["administrator", "monitoring"] },
-    routers: { title: "Routers", list: routersPage, tags: ["administrator", "monitoring"] },
+    nodes: { title: "Nodes", list: nodesPage, one: nodePage, names: 1 },
+    routers: { title: "Routers", list: routersPage },
     rings: { title: "Rings", list: ringsPage, one: ringPage, names: 2 },
     connections: { title: "Connections", list: connectionsPage, one: connectionPage, names: 1 },
     channels: { title: "Channels", list: channelsPage, one: channelPage, names: 1 },
     consumers: { title: "Consumers", list: consumersPage },
     exchanges: { title: "Exchanges", list: exchangesPage, one: exchangePage, names: 2 },
     queues: { title: "Queues", list: queuesPage, one: queuePage, names: 2 },
-    shovels: { title: "Shovels", list: shovelsPage, tags: ["administrator", "monitoring", "policymaker"] },
-    users: { title: "Users", list: usersPage, one: userPage, names: 1, tags: ["administrator"] },
-    policies: { title: "Policies", list: policiesPage, tags: ["administrator", "policymaker"] },
+    shovels: { title: "Shovels", list: shovelsPage },
+    users: { title: "Users", list: usersPage, one: userPage, names: 1 },
+    policies: { title: "Policies", list: policiesPage },
     vhosts: { title: "Virtual hosts", list: vhostsPage, one: vhostPage, names: 1 },
-    limits: { title: "Limits", list: limitsPage, tags: ["administrator"] },
-    definitions: { title: "Definitions", list: definitionsPage, tags: ["administrator"] },
+    limits: { title: "Limits", list: limitsPage },
+    definitions: { title: "Definitions", list: definitionsPage },
 };
 
 // The groups of the menu, each with its heading and its pages.
@@ -217,10 +217,6 @@ class View {
     }
 }
 
-function allowed(page) {
-    return !page.tags || hasTag(...page.tags);
-}
-
 /** Leaves the page shown; a question that it asked must not be answered on another one. */
 function leave() {
     shown?.leave();
@@ -235,7 +231,7 @@ function show(focus = true) {
     leave();
     const { segments, query } = current();
     const [first, ...names] = segments;
-    const known = Object.hasOwn(PAGES, first) && allowed(PAGES[first]);
+    const known = Object.hasOwn(PAGES, first) && mayOpen(first);
     const name = known ? first : "overview";
     const page = PAGES[name];
     const root = element("content");
@@ -261,7 +257,7 @@ function toggleMenu(open) {
 
 function showMenu(chosen) {
     const link = name => h("li", { "data-key": name }, h("a", { href: href(name), "aria-current": name === chosen && "page" }, PAGES[name].title));
-    const groups = MENU.map(([heading, names]) => [heading, names.filter(name => allowed(PAGES[name])).map(link)]);
+    const groups = MENU.map(([heading, names]) => [heading, names.filter(mayOpen).map(link)]);
     patch(element("navigation"), groups.map(([heading, links]) => links.length > 0 && [heading && h("h2", null, heading), h("ul", null, links)]));
 }
 

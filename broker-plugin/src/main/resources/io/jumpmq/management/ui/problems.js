@@ -13,28 +13,27 @@ const STUCK_KINDS = new Set(["hanging", "stuck_keys", "outage", "frequent_failur
 const queuePath = row => ["queues", row.vhost, row.name];
 
 /** The page of a row's object, or null if the user may not open it. */
-function pageOf(view, row) {
+function pageOf(row) {
     if (row.type === "node") {
         const isSilent = row.kind === "node_absent" || row.kind === "node_unanswered";
-        return view.has("administrator", "monitoring") ? href("nodes", ...(isSilent ? [] : [row.name])) : null;
+        return href("nodes", ...(isSilent ? [] : [row.name]));
     }
     return { queue: href(...queuePath(row)), exchange: exchangeHref(row.vhost, row.name), shovel: href("shovels"), vhost: href("queues") }[row.type];
 }
 
-function details(view, row) {
+function details(row) {
     if (row.exchange !== undefined && !STUCK_KINDS.has(row.kind)) {
         return h("a", { href: href("rings", row.vhost, row.exchange) }, "Show the ring");
     }
-    const page = pageOf(view, row);
+    const page = pageOf(row);
     const text = { queue: "Show the queue", exchange: "Show the exchange", shovel: "Show the shovels", vhost: "Show the queues", node: "Show the node" }[row.type];
     return page && h("a", { href: page }, STUCK_KINDS.has(row.kind) ? "Show the stuck keys" : text);
 }
 
-function subject(view, row) {
-    const page = pageOf(view, row);
+function subject(row) {
     return [
         problemBadge(row.kind, row.severity),
-        h("div", null, page ? h("a", { href: page }, unbroken(row.name)) : unbroken(row.name)),
+        h("div", null, h("a", { href: pageOf(row) }, unbroken(row.name))),
         row.type !== "vhost" && row.vhost !== null && row.vhost !== "/" && h("small", { class: "muted" }, `in ${row.vhost}`),
     ];
 }
@@ -43,11 +42,11 @@ function problemsCard(view, { problems, omitted }) {
     const nextStep = row => [
         h("div", null, row.advice),
         commandOf(row),
-        h("div", { class: "actions" }, remedy(view, row), details(view, row)),
+        h("div", { class: "actions" }, remedy(view, row), details(row)),
     ];
     const explain = row => helpFor(problemName(row.kind), row.cause, row.advice, STUCK_KINDS.has(row.kind) ? "stuck key" : "");
     const columns = [
-        { title: "Problem", cell: row => subject(view, row) },
+        { title: "Problem", cell: subject },
         { title: "Cause", cell: row => [row.cause, explain(row)] },
         { title: "Age", numeric: true, cell: row => duration(row.age_milliseconds) },
         { title: "Next step", cell: nextStep },
@@ -60,9 +59,9 @@ function problemsCard(view, { problems, omitted }) {
     );
 }
 
-function recentCard(view, recent) {
+function recentCard(recent) {
     const columns = [
-        { title: "Problem", cell: row => subject(view, row) },
+        { title: "Problem", cell: subject },
         { title: "Cause", cell: row => row.cause },
         { title: "Began", cell: row => dateTime(row.started_at) },
         { title: "Lasted", numeric: true, cell: row => duration(row.ended_at - row.started_at) },
@@ -83,7 +82,7 @@ export async function showProblems(view, host) {
         patch(
             host,
             list.problems.length + list.omitted === 0 ? h("p", { class: "verdict" }, badge("No problems", "good")) : problemsCard(view, list),
-            list.recent.length > 0 && recentCard(view, list.recent),
+            list.recent.length > 0 && recentCard(list.recent),
         );
         return list.problems;
     } catch (error) {

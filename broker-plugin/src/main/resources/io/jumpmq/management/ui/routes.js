@@ -1,8 +1,10 @@
 // Addresses of pages: everything behind the "#", so that a reload and a bookmark find their way.
 
-/** The address of a page, for a link. */
+import { mayOpen } from "./access.js";
+
+/** The address of a page, for a link. It is null if the user may not open that page, which makes the link plain text. */
 export function href(...segments) {
-    return `#/${segments.map(encodeURIComponent).join("/")}`;
+    return mayOpen(segments[0]) ? `#/${segments.map(encodeURIComponent).join("/")}` : null;
 }
 
 /** The names and the query of the address shown. An address that cannot be read is that of the start page. */
