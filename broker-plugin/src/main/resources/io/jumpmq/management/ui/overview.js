@@ -58,7 +58,7 @@ const clusterKind = view => ({
 export function overviewPage(view) {
     const charts = chartsCard(view, CHANNEL_RATES, QUEUED_MESSAGES);
     const identity = h("span", { class: "muted" });
-    const problems = h("div");
+    const problems = h("div", { class: "stack" });
     const totals = h("ul", { class: "tiles" });
     const churn = h("div");
     const outage = h("div", { class: "banners" });
@@ -71,8 +71,8 @@ export function overviewPage(view) {
     const isWhole = view.vhost === "";
     view.title("Overview", identity);
     view.add(
-        problems,
         outage,
+        problems,
         totals,
         charts.element,
         isWhole && card("Dropped messages", drops),
