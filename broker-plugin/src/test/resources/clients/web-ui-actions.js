@@ -366,6 +366,13 @@ const scenarios = {
       assert.strictEqual(await page.locator('#stage').getAttribute('class'), '');
     }
 
+    await amend(page, '**/api/queues/%2F/r1', {state: 'down', messages_ready: undefined});
+    await load(window, 'queues', '/', 'r1');
+    const move = await choose(page, 'Move messages');
+    await move.getByLabel('Destination', {exact: true}).fill('r2');
+    await press(move, 'Move…');
+    await page.getByText('This queue is down, so its messages cannot be reached.').waitFor();
+
     await load(window, 'queues', '/', 'jobs');
     await page.getByText(/The key .* is paused, and has been stuck for/).waitFor();
     await api('DELETE', ['queues', '/', 'jobs']);

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -229,6 +230,19 @@ class RingOutageTest {
                     .map(key ->
                             tuple(key.path("node").asText(), key.path("state").asText()))
                     .containsOnly(tuple("n1", "running"), tuple("n2", "running"), tuple("n3", "down"));
+        }
+
+        @Test
+        void aPolicyThatLimitsADownQueueWarnsThatItsLossIsUnknown() {
+            Function<String, JsonNode> losses = definition -> Api.of(NODES.get(0))
+                    .post("policies/%2F/p/preview", "{\"pattern\": \"^q3$\", \"definition\": " + definition + "}")
+                    .expect(200)
+                    .json()
+                    .path("losses");
+
+            assertThat(losses.apply("{\"max-length\": 1}").toString()).contains("Queue 'q3': The queue is down");
+            assertThat(losses.apply("{\"max-length\": 1, \"overflow\": \"reject-publish\"}"))
+                    .isEmpty();
         }
 
         @Test

@@ -1,8 +1,8 @@
 package io.jumpmq.cli.ctl;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.jumpmq.cli.common.ExitCodes;
 import io.jumpmq.cli.common.HarmQuestion;
 import io.jumpmq.cli.http.ManagementClient;
@@ -48,7 +48,11 @@ final class Previews {
         String path = ManagementClient.path("definitions-preview");
         ObjectNode policies = definitions.<ObjectNode>deepCopy().retain("policies", "parameters");
         if (policies.valueStream().anyMatch(section -> !section.isEmpty())) {
-            confirm(ctl, HarmQuestion.aboutLosses("Import anyway?", () -> ifAvailable(() -> ctl.client().post(path, policies))));
+            confirm(
+                    ctl,
+                    HarmQuestion.aboutLosses(
+                            "Import anyway?",
+                            () -> ifAvailable(() -> ctl.client().post(path, policies))));
         }
     }
 

@@ -154,7 +154,13 @@ export async function acceptsNewQueue(view, definition) {
  * @param effect the rest of the sentence "This takes 3 messages out of the queue, and …"
  */
 export function acceptsTaking(view, vhost, name, { button, limit, effect }) {
-    const preview = async () => Math.min(limit, (await view.get(["queues", vhost, name])).messages_ready ?? 0);
+    const preview = async () => {
+        const queue = await view.get(["queues", vhost, name]);
+        if (isDown(queue)) {
+            throw new Error("This queue is down, so its messages cannot be reached.");
+        }
+        return Math.min(limit, queue.messages_ready ?? 0);
+    };
     const told = messages => line(`This takes ${counted(messages, "message")} out of the queue, and ${effect}.`);
     return confirmHarm({ title: `${button} messages?`, button, kind: "danger", preview, told, harm: messages => messages });
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PolicyPreviews {
     private static final Columns CONTENTS =
-            Columns.of(List.of("messages_ready", "message_bytes_ready", "messages_dlx", "consumers"));
+            Columns.of(List.of("state", "messages_ready", "message_bytes_ready", "messages_dlx", "consumers"));
 
     private static final int MAX_NAMED_QUEUES = 5;
 
@@ -151,7 +151,9 @@ public final class PolicyPreviews {
                     QueueChanges.underPolicies(queue, policies),
                     contents(documents.get(i)),
                     call.broker().queues().defaultDeliveryLimit());
-            losses.add(new Loss(queue.name(), preview.messagesDropped(), preview.losses()));
+            boolean isDown = QueueFields.DOWN.equals(documents.get(i).get("state"));
+            losses.add(new Loss(
+                    queue.name(), preview.messagesDropped(), isDown ? preview.lossesWhileDown() : preview.losses()));
         }
         return losses.stream().filter(loss -> !loss.texts.isEmpty());
     }

@@ -23,8 +23,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What a change of a queue's arguments would do: the document that the command line and the page show. */
@@ -208,6 +211,26 @@ final class QueueChangePreview {
                     "The tenants then come from another source. Their weights, limits and pauses stay with the old names, so the messages of a paused tenant may be delivered.");
         }
         return losses;
+    }
+
+    /** The effects that the user must confirm if the queue is down, so that its contents are unknown. */
+    List<String> lossesWhileDown() {
+        QueueSettings next = after.settings();
+        boolean dropsOldest = next.overflow() == QueueSettings.Overflow.DROP_HEAD;
+        boolean removesMore = isLower(QueueSettings::expiresMillis)
+                || (dropsOldest && (isLower(QueueSettings::maxLength) || isLower(QueueSettings::maxLengthBytes)));
+        return Stream.concat(
+                        removesMore
+                                ? Stream.of(
+                                        "The queue is down, so it is unknown how many messages the new limit or expiry removes when it returns.")
+                                : Stream.empty(),
+                        losses().stream())
+                .toList();
+    }
+
+    private boolean isLower(Function<QueueSettings, OptionalLong> limit) {
+        return limit.apply(after.settings()).orElse(Long.MAX_VALUE)
+                < limit.apply(before.settings()).orElse(Long.MAX_VALUE);
     }
 
     /** The settings that determine a message's tenant. A word of the key also depends on where the key comes from. */
