@@ -251,7 +251,7 @@ public final class RingTopology {
     private static Map<Destination, Integer> weightsOfDestinations(ExchangeRecord exchange) {
         Map<Destination, Integer> weights = new LinkedHashMap<>();
         if (exchange.router() instanceof ConsistentHashRouter ring) {
-            ring.state().weights().forEach((member, weight) -> weights.put(member.destination(), weight));
+            ring.weights().forEach((member, weight) -> weights.put(member.destination(), weight));
         } else {
             boundTo(exchange).forEach(destination -> weights.merge(destination, 1, Integer::sum));
         }
@@ -342,7 +342,7 @@ public final class RingTopology {
 
     private static <D extends Destination> Stream<D> destinations(ExchangeRecord ring, Class<D> type) {
         return ((ConsistentHashRouter) ring.router())
-                .state().weights().keySet().stream()
+                .weights().keySet().stream()
                         .map(RingMember::destination)
                         .filter(type::isInstance)
                         .map(type::cast);

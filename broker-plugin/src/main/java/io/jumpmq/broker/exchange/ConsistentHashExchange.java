@@ -140,7 +140,10 @@ public final class ConsistentHashExchange implements ExchangeType {
 
     /** The ring of one exchange. */
     public static final class ConsistentHashRouter implements Router {
+        private record Weighed(RingState<RingMember> state, Map<RingMember, Integer> weights) {}
+
         private volatile Ring<RingMember> ring;
+        private volatile @Nullable Weighed weighed;
 
         /**
          * The buckets that are still routed to retiring queues, the oldest {@link Detour} first. A detour is set before
@@ -178,6 +181,18 @@ public final class ConsistentHashExchange implements ExchangeType {
         /** The ring as it is now. Any thread. */
         public RingState<RingMember> state() {
             return ring.state();
+        }
+
+        /** The present {@link RingState#weights}, which are read from the buckets only once for each change. Any thread. */
+        @SuppressWarnings("ReferenceEquality") // Comparing the contents would read all buckets.
+        public Map<RingMember, Integer> weights() {
+            RingState<RingMember> state = ring.state();
+            Weighed known = weighed;
+            if (known == null || known.state != state) {
+                known = new Weighed(state, Collections.unmodifiableMap(state.weights()));
+                weighed = known;
+            }
+            return known.weights;
         }
 
         /** Counts the messages that arrived while the ring was empty. */

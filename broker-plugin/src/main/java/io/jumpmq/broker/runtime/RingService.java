@@ -5,10 +5,15 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.exchange.ConsistentHashExchange.ConsistentHashRouter;
+import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.QueueStat;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,13 +76,17 @@ public final class RingService {
     /** The waiting queues, which may have left the ring since, and then the ring's other queues. */
     private static List<QueueRecord> queuesOf(VirtualHost vhost, RingWait ringWait) {
         ExchangeRecord exchange = vhost.exchange(ringWait.exchange());
-        Stream<QueueRecord> members = exchange != null && exchange.router() instanceof ConsistentHashRouter ring
-                ? ring.state().weights().keySet().stream()
-                        .flatMap(member ->
-                                member.destination() instanceof QueueRecord queue ? Stream.of(queue) : Stream.empty())
-                : Stream.empty();
-        Stream<QueueRecord> waiting = ringWait.gaining().stream()
-                .flatMap(id -> Stream.ofNullable(vhost.ringWaits().queue(id)));
-        return Stream.concat(waiting, members).distinct().toList();
+        Set<QueueRecord> waiting = ringWait.gaining().stream()
+                .flatMap(id -> Stream.ofNullable(vhost.ringWaits().queue(id)))
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+        List<QueueRecord> queues = new ArrayList<>(waiting);
+        if (exchange != null && exchange.router() instanceof ConsistentHashRouter ring) {
+            for (RingMember member : ring.weights().keySet()) {
+                if (member.destination() instanceof QueueRecord queue && !waiting.contains(queue)) {
+                    queues.add(queue);
+                }
+            }
+        }
+        return queues;
     }
 }
