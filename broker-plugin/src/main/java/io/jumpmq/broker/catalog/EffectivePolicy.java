@@ -92,13 +92,21 @@ public record EffectivePolicy(
      * @param next null if the policy was deleted
      */
     EffectivePolicy after(@Nullable Policy previous, @Nullable Policy next, PolicyMatcher matcher) {
+        Policy added = next != null && matcher.isMatchedBy(next) ? next : null;
+        if (added == null && (previous == null || !isMatchedBy(previous))) {
+            return this;
+        }
         Stream<Policy> others = Stream.concat(
                         Stream.of(policy, operatorPolicy).filter(Objects::nonNull), displaced.stream())
                 .filter(other -> !other.equals(previous));
         // This is the order of VirtualHost.policies.
-        return among(Stream.concat(others, Stream.ofNullable(next).filter(matcher::isMatchedBy))
+        return among(Stream.concat(others, Stream.ofNullable(added))
                 .sorted(Comparator.comparing(Policy::operator).thenComparing(Policy::name))
                 .toList());
+    }
+
+    private boolean isMatchedBy(Policy one) {
+        return one.equals(policy) || one.equals(operatorPolicy) || displaced.contains(one);
     }
 
     /** The policy that gives a key this value; null if neither does. */

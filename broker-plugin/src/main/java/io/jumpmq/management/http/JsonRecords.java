@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -54,7 +55,11 @@ public final class JsonRecords {
     }
 
     public static <R extends Record> R read(JsonNode object, Class<R> type) {
-        return MAPPER.convertValue(object, type);
+        try {
+            return MAPPER.treeToValue(object.isMissingNode() ? MAPPER.nullNode() : object, type);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
     public static <R extends Record> List<R> readAll(JsonNode array, Class<R> type) {

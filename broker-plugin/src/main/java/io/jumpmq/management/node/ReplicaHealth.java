@@ -51,13 +51,16 @@ public final class ReplicaHealth {
      * its start, which takes a quorum. A node that does not receive the catalog's log cannot follow a new leader.
      */
     private boolean serves(ReplicaSet set, NodeId id) {
+        boolean knowsLeader = id.equals(set.leader().node())
+                || node.broker().catalog().cluster().availability().followsLog(id);
+        return isOnline(id) && knowsLeader && !(set.replicas().size() > 1 && isStarting(id));
+    }
+
+    private boolean isStarting(NodeId id) {
         MemberState state = members.get(id);
         Incarnation running = state == null ? null : state.incarnation();
         Incarnation recorded = node.broker().catalog().incarnation(id);
-        boolean isStarting = running != null && recorded != null && recorded.number() < running.number();
-        boolean knowsLeader = id.equals(set.leader().node())
-                || node.broker().catalog().cluster().availability().followsLog(id);
-        return isOnline(id) && knowsLeader && !(isStarting && set.replicas().size() > 1);
+        return running != null && recorded != null && recorded.number() < running.number();
     }
 
     public String name(NodeId id) {
@@ -82,8 +85,15 @@ public final class ReplicaHealth {
 
     /** How many replicas are in sync and reachable. */
     public int available(QueueRecord queue) {
-        ReplicaSet set = replicas(queue);
-        return (int) set.inSync().stream().filter(id -> serves(set, id)).count();
+        return available(replicas(queue));
+    }
+
+    private int available(ReplicaSet set) {
+        int count = 0;
+        for (NodeId id : set.inSync()) {
+            count += serves(set, id) ? 1 : 0;
+        }
+        return count;
     }
 
     public Zones zones(QueueRecord queue) {
@@ -105,11 +115,18 @@ public final class ReplicaHealth {
 
     /** Whether too few replicas are available to confirm a message. */
     public boolean isBelowMinimum(QueueRecord queue) {
-        return available(queue) < replicas(queue).minimum();
+        return isBelowMinimum(replicas(queue));
+    }
+
+    private boolean isBelowMinimum(ReplicaSet set) {
+        return available(set) < set.minimum();
     }
 
     public boolean isLeaderless(QueueRecord queue) {
-        ReplicaSet set = replicas(queue);
+        return isLeaderless(replicas(queue));
+    }
+
+    private boolean isLeaderless(ReplicaSet set) {
         return !set.hasLeader() || !serves(set, set.leader().node());
     }
 
@@ -122,6 +139,7 @@ public final class ReplicaHealth {
 
     /** Whether a classic or quorum queue is unable to serve clients. */
     public boolean isDown(QueueRecord queue) {
-        return isLeaderless(queue) || isBelowMinimum(queue);
+        ReplicaSet set = replicas(queue);
+        return isLeaderless(set) || isBelowMinimum(set);
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link RingTopology} of each virtual host, for one request. It waits for the catalog's loop only if a ring leads to an
@@ -23,15 +24,23 @@ public final class RingQueues {
     private final Map<String, RingTopology> topologies = new HashMap<>();
     private final Map<String, Map<ExchangeRecord, List<Destination>>> bindings = new HashMap<>();
 
+    // A ring's document asks for its queues several times.
+    private @Nullable ExchangeRecord lastRing;
+    private Map<QueueRecord, RingTopology.Role> lastQueues = Map.of();
+
     public RingQueues(Node node) {
         this.node = node;
     }
 
     /** All queues of a ring. */
     public Map<QueueRecord, RingTopology.Role> of(ExchangeRecord ring) {
-        return topology(ring)
-                .map(topology -> topology.queues(ring, this::bound))
-                .orElse(Map.of());
+        if (!ring.equals(lastRing)) {
+            lastQueues = topology(ring)
+                    .map(topology -> topology.queues(ring, this::bound))
+                    .orElse(Map.of());
+            lastRing = ring;
+        }
+        return lastQueues;
     }
 
     /** The queues that a ring's destination exchange can route to. */

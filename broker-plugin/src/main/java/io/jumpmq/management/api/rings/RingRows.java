@@ -7,6 +7,7 @@ import io.jumpmq.management.api.status.ProblemKind;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,9 @@ final class RingRows {
     /** Sets, because several nodes may report the same row. */
     private final Map<Subject, Set<Map<String, @Nullable Object>>> bySubject = new HashMap<>();
 
+    /** The names of all subjects. Most queues have no row. */
+    private final Set<String> names = new HashSet<>();
+
     void add(Map<String, @Nullable Object> row) {
         if (row.get("vhost") instanceof String vhost) {
             add(new Subject(vhost, String.valueOf(row.get("type")), String.valueOf(row.get("name"))), row);
@@ -45,6 +49,7 @@ final class RingRows {
     }
 
     private void add(Subject subject, Map<String, @Nullable Object> row) {
+        names.add(subject.name);
         bySubject.computeIfAbsent(subject, unused -> new LinkedHashSet<>()).add(row);
     }
 
@@ -58,7 +63,9 @@ final class RingRows {
 
     /** The rows of some of a ring's queues, in no order. */
     Stream<Map<String, @Nullable Object>> ofQueues(ExchangeRecord ring, Collection<QueueRecord> queues) {
-        return queues.stream().flatMap(queue -> about(ring, QUEUE, queue.name()));
+        return queues.stream()
+                .filter(queue -> names.contains(queue.name()))
+                .flatMap(queue -> about(ring, QUEUE, queue.name()));
     }
 
     private Stream<Map<String, @Nullable Object>> about(ExchangeRecord ring, String type, String name) {

@@ -68,7 +68,10 @@ final class RingTraffic {
         Map<String, Long> routed = new HashMap<>();
         long messages = 0;
         for (RingMember member : state.weights().keySet()) {
-            routed.put(name(member), member.routed().since(state.epoch()));
+            long count = member.routed().since(state.epoch());
+            if (count > 0) {
+                routed.put(name(member), count);
+            }
             messages += member.routed().total();
         }
         Map<String, Double> shares = new HashMap<>();

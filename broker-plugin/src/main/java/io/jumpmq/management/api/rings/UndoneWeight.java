@@ -15,6 +15,7 @@ import io.jumpmq.management.api.common.NextCommand;
 import io.jumpmq.management.api.rings.document.Warning;
 import io.jumpmq.management.api.status.Problem;
 import io.jumpmq.management.api.status.ProblemKind;
+import io.jumpmq.plugin.Destination;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,12 +35,18 @@ public record UndoneWeight(ExchangeRecord ring, RingWeight set, int weight) {
         if (all.isEmpty() || !(ring.router() instanceof ConsistentHashRouter router)) {
             return List.of();
         }
-        Map<List<Object>, Integer> weights = new HashMap<>();
-        router.state().weights().forEach((member, weight) -> weights.put(nameOf(member), weight));
-        return all.stream()
-                .map(set -> new UndoneWeight(ring, set, weights.getOrDefault(nameOf(set), 0)))
-                .filter(one -> one.set.isUndoneAt(one.weight))
-                .toList();
+        Map<RingMember, Integer> weights = router.weights();
+        List<UndoneWeight> undone = new ArrayList<>();
+        for (RingWeight set : all) {
+            Destination destination = set.kind() == DestinationKind.QUEUE
+                    ? vhost.queue(set.destination())
+                    : vhost.exchange(set.destination());
+            int weight = destination == null ? 0 : weights.getOrDefault(new RingMember(destination), 0);
+            if (set.isUndoneAt(weight)) {
+                undone.add(new UndoneWeight(ring, set, weight));
+            }
+        }
+        return undone;
     }
 
     /** A row for the list of problems for each undone weight of a ring. Its age comes from the ring's history. */
