@@ -12,6 +12,7 @@ import io.jumpmq.text.Secrets;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -80,27 +81,37 @@ public final class JumpMqCommand {
 
     /** The tree of all commands. */
     public static CommandLine commandLine(Console console, Map<String, Supplier<?>> more) {
-        CommandLine root = new CommandLine(new JumpMqCommand())
-                .addSubcommand(new CommandLine.HelpCommand())
-                .addSubcommand(new ProblemsCommand(console))
-                .addSubcommand(RingCommands.commandLine(console))
-                .addSubcommand(new UniformityCommand(console))
-                .addSubcommand(ClusterCommands.commandLine(console))
-                .addSubcommand(StoreCommands.commandLine(console))
-                .addSubcommand(PluginsCommand.commandLine(console))
-                .addSubcommand("completion", completion());
-        return complete(root, console, more);
+        CommandLine root = new CommandLine(new JumpMqCommand()).addSubcommand(new CommandLine.HelpCommand());
+        own(console).forEach((name, command) -> root.addSubcommand(name, command.get()));
+        return complete(root.addSubcommand("completion", completion()), console, more);
+    }
+
+    /** The commands of this package that need no other command. */
+    private static Map<String, Supplier<?>> own(Console console) {
+        Map<String, Supplier<?>> commands = new LinkedHashMap<>();
+        commands.put("problems", () -> new ProblemsCommand(console));
+        commands.put("ring", () -> RingCommands.commandLine(console));
+        commands.put("uniformity", () -> new UniformityCommand(console));
+        commands.put("cluster", () -> ClusterCommands.commandLine(console));
+        commands.put("store", () -> StoreCommands.commandLine(console));
+        commands.put("plugins", () -> PluginsCommand.commandLine(console));
+        return commands;
     }
 
     /**
-     * Builds the command tree for these arguments. If the first one names a command in {@code more}, only that command
-     * is created, so that a long-running broker does not keep the classes of all other commands in memory.
+     * Builds the command tree for these arguments. If the first one names a command, only that command is created. So
+     * it starts sooner, and a long-running broker does not keep the classes of all other commands in memory.
      */
     private static CommandLine commandLineFor(Console console, Map<String, Supplier<?>> more, String[] arguments) {
-        Supplier<?> named = arguments.length == 0 ? null : more.get(arguments[0]);
+        String name = arguments.length == 0 ? "" : arguments[0];
+        CommandLine root = new CommandLine(new JumpMqCommand());
+        if (more.containsKey(name)) {
+            return complete(root, console, Map.of(name, more.get(name)));
+        }
+        Supplier<?> named = own(console).get(name);
         return named == null
                 ? commandLine(console, more)
-                : complete(new CommandLine(new JumpMqCommand()), console, Map.of(arguments[0], named));
+                : complete(root.addSubcommand(name, named.get()), console, Map.of());
     }
 
     private static CommandLine complete(CommandLine root, Console console, Map<String, Supplier<?>> more) {

@@ -222,13 +222,14 @@ public final class RingFile {
         for (int i = 0; i < entries.size(); i++) {
             JsonNode run = entries.get(i);
             boolean isExchange = run.size() == 3 && EXCHANGE.equals(run.get(2).textValue());
-            require(
-                    run.isArray()
-                            && (run.size() == 2 || isExchange)
-                            && run.get(0).isTextual()
-                            && run.get(1).isInt(),
-                    field + "[" + i + "]: " + abbreviated(run)
-                            + " is not a [\"name\", count], nor a [\"name\", count, \"" + EXCHANGE + "\"]");
+            boolean isValid = run.isArray()
+                    && (run.size() == 2 || isExchange)
+                    && run.get(0).isTextual()
+                    && run.get(1).isInt();
+            if (!isValid) {
+                throw new IllegalArgumentException(field + "[" + i + "]: " + abbreviated(run)
+                        + " is not a [\"name\", count], nor a [\"name\", count, \"" + EXCHANGE + "\"]");
+            }
             runs.add(new RingState.Run<>(
                     name(run.get(0).textValue(), isExchange), run.get(1).intValue()));
         }

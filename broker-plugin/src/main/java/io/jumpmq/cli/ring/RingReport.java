@@ -22,6 +22,7 @@ import io.jumpmq.ring.RingState;
 import io.jumpmq.ring.hash.HashAlgorithm;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,8 +31,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Rings and their changes, as text for people and as values for JSON. */
@@ -43,6 +46,8 @@ public final class RingReport {
     static final String NO_DESTINATION = "(none)";
     private static final int MIN_NAME_WIDTH = "destination".length();
 
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
     private RingReport() {}
 
     static String show(String title, PinnedRing ring, RingHealth health) {
@@ -51,27 +56,27 @@ public final class RingReport {
                 new StringBuilder(head(title, state)).append(health.banner()).append(health.waits());
         Map<String, Integer> weights = state.weights();
         int max = weights.values().stream().mapToInt(Integer::intValue).max().orElse(1);
+        Map<Integer, String> formatted = new HashMap<>(); // A large ring has few different weights.
+        Function<Integer, String> format =
+                weight -> String.format(Locale.ROOT, "%6d  %6s  ", weight, percent(share(weight, state)))
+                        + bar((double) weight / max);
         String table = ShortLists.table(
                 new Table().add("destination", "weight    share"),
                 byImportance(weights.keySet(), name -> health.mark(name).isEmpty() ? 0 : 1),
-                name -> {
-                    int weight = weights.getOrDefault(name, 0);
-                    return List.of(
-                            String.format(Locale.ROOT, "%6d  %6s  ", weight, percent(share(weights, name, state)))
-                                    + bar((double) weight / max)
-                                    + health.mark(name));
-                });
+                name -> List.of(formatted.computeIfAbsent(weights.getOrDefault(name, 0), format) + health.mark(name)));
         text.append(weights.isEmpty() ? "" : "\n" + table);
         return text.append(pins("Pinned", ring.pins())).append(health.table()).toString();
     }
 
     /** The destinations of a small ring keep their order. */
     private static List<String> byImportance(Set<String> destinations, ToIntFunction<String> importance) {
-        Stream<String> all = destinations.stream();
-        return (ShortLists.isLong(destinations)
-                        ? all.sorted(Comparator.comparingInt(importance).reversed())
-                        : all)
-                .toList();
+        if (!ShortLists.isLong(destinations)) {
+            return List.copyOf(destinations);
+        }
+        Map<Integer, List<String>> ranks = new TreeMap<>(Comparator.reverseOrder());
+        destinations.forEach(name -> ranks.computeIfAbsent(importance.applyAsInt(name), unused -> new ArrayList<>())
+                .add(name));
+        return ranks.values().stream().flatMap(List::stream).toList();
     }
 
     /** A paragraph that lists pinned weights; empty if there are none. */
@@ -183,7 +188,7 @@ public final class RingReport {
      * bidirectional controls are escaped before the column is measured.
      */
     static String printable(String text) {
-        return InertWriter.escape(text.replaceAll("\\p{Cc}", "\uFFFD"));
+        return InertWriter.escape(CONTROL.matcher(text).replaceAll("\uFFFD"));
     }
 
     /** Describes a plan, with the pins that the ring has afterwards. */
@@ -354,20 +359,24 @@ public final class RingReport {
         Set<String> names = new LinkedHashSet<>(was.keySet());
         names.addAll(is.keySet());
         double max = names.stream()
-                .mapToDouble(name -> Math.max(share(was, name, before), share(is, name, after)))
+                .mapToDouble(name ->
+                        Math.max(share(was.getOrDefault(name, 0), before), share(is.getOrDefault(name, 0), after)))
                 .max()
                 .orElse(0);
+        Map<RingChange.Weight, String> formatted = new HashMap<>();
+        Function<RingChange.Weight, String> format = weight -> String.format(
+                Locale.ROOT,
+                "%5d → %-5d  %6s → %-6s  %s",
+                weight.before(),
+                weight.after(),
+                percent(share(weight.before(), before)),
+                percent(share(weight.after(), after)),
+                bar(share(weight.after(), after) / max));
         return ShortLists.table(
                 new Table().add("destination", "weight           share"),
                 byImportance(names, name -> Math.abs(is.getOrDefault(name, 0) - was.getOrDefault(name, 0))),
-                name -> List.of(String.format(
-                        Locale.ROOT,
-                        "%5d → %-5d  %6s → %-6s  %s",
-                        was.getOrDefault(name, 0),
-                        is.getOrDefault(name, 0),
-                        percent(share(was, name, before)),
-                        percent(share(is, name, after)),
-                        bar(share(is, name, after) / max))));
+                name -> List.of(formatted.computeIfAbsent(
+                        new RingChange.Weight(was.getOrDefault(name, 0), is.getOrDefault(name, 0)), format)));
     }
 
     /** What decides whether to make a change: the keys that move, and the warnings. */
@@ -447,8 +456,8 @@ public final class RingReport {
         return text.toString();
     }
 
-    private static double share(Map<String, Integer> weights, String name, RingState<String> state) {
-        return state.bucketCount() == 0 ? 0 : (double) weights.getOrDefault(name, 0) / state.bucketCount();
+    private static double share(int weight, RingState<String> state) {
+        return state.bucketCount() == 0 ? 0 : (double) weight / state.bucketCount();
     }
 
     /** Draws a bar of up to {@link #BAR_WIDTH} characters, with a resolution of an eighth of a character. */
