@@ -118,7 +118,12 @@ final class ReplicaDraft {
                     electFurthest(candidatesUp());
                 }
             }
-            case NEW_EPOCH -> lead(leader.node());
+            case NEW_EPOCH -> {
+                // A recovered node founds its cluster before the catalog has its start, which begins an epoch too.
+                if (plan.hasStarted(leader.node())) {
+                    lead(leader.node());
+                }
+            }
             case GROW -> {
                 if (!has(node) && replicas.size() < queue.targetReplicas() && plan.reserveCatchUp(node)) {
                     add(node);

@@ -123,6 +123,10 @@ final class ReplicaPlan {
         return catalog.queuesAt(node) + gainedLeads.getOrDefault(node, 0);
     }
 
+    boolean hasStarted(NodeId node) {
+        return catalog.incarnation(node) != null;
+    }
+
     /** The current incarnation of a node with a replica. */
     Incarnation incarnation(NodeId node) {
         return starting != null && starting.node().equals(node)
@@ -136,7 +140,7 @@ final class ReplicaPlan {
      */
     boolean reserveCatchUp(NodeId node) {
         return catalog.cluster().member(node) != null
-                && catalog.incarnation(node) != null
+                && hasStarted(node)
                 && catchUps.merge(node, 1, Integer::sum) <= catalog.replicas().freeCatchUps(node, availability);
     }
 
