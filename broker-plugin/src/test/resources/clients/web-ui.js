@@ -1394,8 +1394,11 @@ const scenarios = {
     await destroy(dialog, 'Skip');
     await page.getByText('The message was dead-lettered.').waitFor();
     window.expected.add(404);
-    await press(row('customer-13'), 'Skip…');
-    await page.getByText('is gone: it has been skipped').waitFor();
+    // The button ignores clicks until the page has been refreshed after the first skip.
+    await eventually(async () => {
+      await press(row('customer-13'), 'Skip…');
+      await page.getByText('is gone: it has been skipped').first().waitFor({timeout: 5_000});
+    });
     await page.unrouteAll({behavior: 'wait'});
     await press(row('<img'), 'Retry');
     const pause = await choose(page, 'Pause a key');
