@@ -66,7 +66,19 @@ public final class ChannelLine<T extends ChannelLine.Held> {
 
     /** Reports to the queues of these consumers, if that is due. */
     public void onTick(Collection<? extends Member> consumers, long nowMillis) {
-        if (nowMillis < nextReportMillis || (!hasReportedBacklog && (consumers.size() < 2 || unacked.size() == 0))) {
+        if (nowMillis >= nextReportMillis) {
+            report(consumers, ChannelProgress.INTERVAL_MILLIS, nowMillis);
+        }
+    }
+
+    /** Reports how far a client that leaves has come, so that the queues blame no delivery that it has not reached. */
+    public void onClose(Collection<? extends Member> consumers, long nowMillis) {
+        report(consumers, 0, nowMillis);
+    }
+
+    /** @param backlogMillis from this age of its current delivery on, the channel has a backlog */
+    private void report(Collection<? extends Member> consumers, long backlogMillis, long nowMillis) {
+        if (!hasReportedBacklog && (consumers.size() < 2 || unacked.size() == 0)) {
             return;
         }
         nextReportMillis = nowMillis + ChannelProgress.INTERVAL_MILLIS;
@@ -76,7 +88,7 @@ public final class ChannelLine<T extends ChannelLine.Held> {
             return tag > highestTag && !held.isTakenBack();
         });
         T current = unacked.get(currentTag);
-        if (current != null && nowMillis - current.deliveredMillis() >= ChannelProgress.INTERVAL_MILLIS) {
+        if (current != null && nowMillis - current.deliveredMillis() >= backlogMillis) {
             long stalledMillis = isExtended.test(currentTag, current)
                     ? 0
                     : Math.max(1, nowMillis - Math.max(current.deliveredMillis(), advancedMillis));

@@ -453,6 +453,7 @@ final class SessionMachine {
         open = false;
         connection.ended();
         connection.context().broker().counters().channels(loop()).channelClosed();
+        line.onClose(links(ConsumingLink.class), loop().nowMillis());
         List<LinkMachine> left = List.copyOf(links);
         links.clear();
         connection.objects().add(ObjectKind.LINK, -left.size());

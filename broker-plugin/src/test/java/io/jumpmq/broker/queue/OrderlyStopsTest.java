@@ -3,6 +3,7 @@ package io.jumpmq.broker.queue;
 import static io.jumpmq.broker.queue.ScriptedQueue.names;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.Settlement;
 import io.jumpmq.broker.queue.stats.StuckFigures;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,6 +27,12 @@ class OrderlyStopsTest {
         test.fail(test.heldBy(tag).toArray(String[]::new));
         cancel(tag);
         test.fail(test.heldBy(tag).toArray(String[]::new));
+    }
+
+    private void exit(String tag) {
+        String[] buffer = test.heldBy(tag).toArray(String[]::new);
+        cancel(tag);
+        test.settle(Settlement.DEPARTURE, buffer);
     }
 
     private void assertQuiet() {
@@ -130,13 +137,37 @@ class OrderlyStopsTest {
     }
 
     @Test
-    void aMessageThatIsUnsettledWhenACancelledConsumersChannelClosesCounts() {
-        test.consume("c", 1);
+    void aMessageThatEndsEachConsumerIsListedAtItsSecondConsumer() {
+        test.consume("first", 1);
         test.ack("m0");
-        test.fail("m1");
-        cancel("c");
+        exit("first");
+        assertQuiet();
+        test.consume("second", 1);
+        cancel("second");
         test.settle(Settlement.DEPARTURE, "m1");
 
         assertThat(test.stuckKeys()).containsExactly("m1");
+    }
+
+    @Test
+    void workersThatExitAfterSomeMessagesListNoKeyOfTheirBuffers() {
+        for (int i = 0; i < 5; i++) {
+            test.consume("c" + i, 10);
+            test.ack("m" + i);
+            exit("c" + i);
+
+            assertQuiet();
+        }
+    }
+
+    @Test
+    void workersThatExitWhileTheyAreBusyWithOtherQueuesListNoKey() {
+        for (int i = 0; i < 3; i++) {
+            test.consume("c" + i, 10);
+            test.consumer("c" + i).noteProgress(new ChannelProgress(ChannelProgress.Turn.ALL_WAIT, 1), test.now);
+            exit("c" + i);
+
+            assertQuiet();
+        }
     }
 }

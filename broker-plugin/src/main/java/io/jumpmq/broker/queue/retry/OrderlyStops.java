@@ -42,7 +42,17 @@ final class OrderlyStops {
                 && (requeue.followsFinishedWork() || entry.acquiredCount() < RETURNS_PER_STOP);
     }
 
-    /** A message that is still unsettled when its channel closes may have ended its consumer. */
+    /**
+     * Whether a redelivered message was only waiting in the buffer of a client that has left. If it had ended its previous
+     * consumer, it would have come first, and this client would have reached it.
+     */
+    static boolean isLeftInBuffer(Requeue requeue, long nowMillis) {
+        QueueConsumer consumer = requeue.consumer();
+        return consumer != null
+                && requeue.how().isDeparture()
+                && (requeue.followsFinishedWork() || consumer.channel().hasReachedNone(nowMillis));
+    }
+
     private static boolean isByClient(Requeue requeue) {
         return !requeue.how().isDeparture() && requeue.how() != Settlement.TIMEOUT;
     }
