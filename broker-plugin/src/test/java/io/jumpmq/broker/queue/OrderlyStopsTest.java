@@ -137,16 +137,14 @@ class OrderlyStopsTest {
     }
 
     @Test
-    void aMessageThatEndsEachConsumerIsListedAtItsSecondConsumer() {
-        test.consume("first", 1);
-        test.ack("m0");
-        exit("first");
-        assertQuiet();
-        test.consume("second", 1);
-        cancel("second");
-        test.settle(Settlement.DEPARTURE, "m1");
+    void aMessageThatEndsEachConsumerIsListedAtItsThirdConsumer() {
+        for (int i = 0; i < 3; i++) {
+            assertQuiet();
+            test.consume("c" + i, 1);
+            exit("c" + i);
+        }
 
-        assertThat(test.stuckKeys()).containsExactly("m1");
+        assertThat(test.stuckKeys()).containsExactly("m0");
     }
 
     @Test

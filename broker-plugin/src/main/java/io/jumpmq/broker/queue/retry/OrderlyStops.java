@@ -36,21 +36,23 @@ final class OrderlyStops {
     /** Whether a consumer that has cancelled only hands this message back. Call it before the return is counted. */
     static boolean isHandedBack(QueueEntry entry, Requeue requeue) {
         QueueConsumer consumer = requeue.consumer();
-        return consumer != null
-                && consumer.isCancelled()
-                && isByClient(requeue)
-                && (requeue.followsFinishedWork() || entry.acquiredCount() < RETURNS_PER_STOP);
+        return consumer != null && consumer.isCancelled() && isByClient(requeue) && mayBeHealthy(entry, requeue);
+    }
+
+    private static boolean mayBeHealthy(QueueEntry entry, Requeue requeue) {
+        return requeue.followsFinishedWork() || entry.acquiredCount() < RETURNS_PER_STOP;
     }
 
     /**
      * Whether a redelivered message was only waiting in the buffer of a client that has left. If it had ended its previous
-     * consumer, it would have come first, and this client would have reached it.
+     * consumer, it would have come first, and this client would have reached it. That may also happen once by chance, when
+     * a worker exits just as it has taken over the queue.
      */
-    static boolean isLeftInBuffer(Requeue requeue, long nowMillis) {
+    static boolean isLeftInBuffer(QueueEntry entry, Requeue requeue, long nowMillis) {
         QueueConsumer consumer = requeue.consumer();
         return consumer != null
                 && requeue.how().isDeparture()
-                && (requeue.followsFinishedWork() || consumer.channel().hasReachedNone(nowMillis));
+                && (mayBeHealthy(entry, requeue) || consumer.channel().hasReachedNone(nowMillis));
     }
 
     private static boolean isByClient(Requeue requeue) {
