@@ -99,8 +99,9 @@ final class RingQueueMeter {
         jobs.review(scan, ring, settings, nowMillis);
         sample(nowMillis);
         noteTurns(scan, nowMillis);
-        boolean standsStill = crowdedSinceMillis <= nowMillis - LATE_MILLIS
-                && !hasMovedLately(nowMillis)
+        boolean finishesNone = !hasMovedLately(nowMillis);
+        boolean standsStill = finishesNone
+                && crowdedSinceMillis <= nowMillis - LATE_MILLIS
                 && channelMovedMillis <= nowMillis - LATE_MILLIS;
         RingQueueStatus.Hang hang = jobs.longestHang(scan.head(), standsStill, nowMillis);
         LateMessage late = lateReady(nowMillis);
@@ -119,6 +120,7 @@ final class RingQueueMeter {
                         hang,
                         late,
                         late == null ? null : hotKey(),
+                        finishesNone,
                         standsStill,
                         sharedPrefetch(scan, nowMillis));
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.jumpmq.broker.message.Message;
 import io.jumpmq.broker.queue.delivery.UnackedMessages;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.DeliveryRequest.Verb;
 import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.port.Settlement;
@@ -67,6 +68,22 @@ class RingQueueMeterTest {
 
         assertThat(hangAfter(0).key()).isEqualTo(key("k0"));
         assertThat(after(0).standsStill()).isFalse();
+    }
+
+    @Test
+    void aQueueFinishesNothingWhileItsWorkerFailsItsWayThroughAChannel() {
+        q.consume("c", 1);
+        q.publish(names("k", 10));
+        for (int i = 0; i < 20; i++) {
+            q.fail("k0");
+            q.consumer("c").noteProgress(new ChannelProgress(ChannelProgress.Turn.ALL_WAIT, 1), q.now);
+            after(2);
+        }
+
+        assertThat(after(0).finishesNone()).isTrue();
+        assertThat(after(0).standsStill()).isFalse();
+        q.ack("k0");
+        assertThat(after(0).finishesNone()).isFalse();
     }
 
     @Test

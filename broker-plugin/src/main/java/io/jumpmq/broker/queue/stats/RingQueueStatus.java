@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * users who may read the queue may see them.
  *
  * @param hotKey null unless a message is late, and one key has over half of the oldest waiting messages
- * @param standsStill whether the queue has had more messages than hung ones for 30 s, and consumers have finished none, also
- *     none of other queues that were ahead on their channels
+ * @param finishesNone whether consumers have finished none of the queue's messages for 30 s
+ * @param standsStill whether, in addition, the queue has had more messages than hung ones for that time, and its consumers have
+ *     settled none of other queues that were ahead on their channels
  * @param prefetch the prefetch limit of a consumer whose channel has a backlog of several queues, 0 for no limit; empty if there is
  *     no such consumer
  */
@@ -19,6 +20,7 @@ public record RingQueueStatus(
         @Nullable Hang hang,
         @Nullable LateMessage late,
         byte @Nullable [] hotKey,
+        boolean finishesNone,
         boolean standsStill,
         OptionalInt prefetch) {
     /**

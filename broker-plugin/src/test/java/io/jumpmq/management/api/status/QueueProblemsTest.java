@@ -175,7 +175,14 @@ class QueueProblemsTest {
                         1)
                 : null;
         return is("hang") || is("late")
-                ? new RingQueueStatus("ring", hang, late(), null, is("standstill"), OptionalInt.empty())
+                ? new RingQueueStatus(
+                        "ring",
+                        hang,
+                        late(),
+                        null,
+                        is("unfinished") || is("standstill"),
+                        is("standstill"),
+                        OptionalInt.empty())
                 : null;
     }
 
@@ -403,6 +410,17 @@ class QueueProblemsTest {
     }
 
     @Test
+    void aRetryIsAdvisedOnlyIfAKeyCanWaitForOne() {
+        Map<String, Object> plain = documents("stuck").get(0);
+        assertThat((String) plain.get("cause")).isEqualTo("The queue has 1 stuck message.");
+        assertThat((String) plain.get("advice")).doesNotContain("retry");
+        for (String given : List.of("verdict=STUCK_KEYS stuck", "stuck paused-key")) {
+            assertThat(documents(given))
+                    .anySatisfy(row -> assertThat((String) row.get("advice")).contains("retry or resume"));
+        }
+    }
+
+    @Test
     void aQueueThatLoadsSaysHowFarItIs() {
         Map<String, Object> row = documents("verdict=BEHIND loading").get(0);
 
@@ -485,7 +503,9 @@ class QueueProblemsTest {
             late=CONSUMER unserved                  | none
             late=CONSUMER undeliverable-dead-letter | dead_letters_waiting behind
             late=CONSUMER stuck standstill          | stuck_keys
+            late=CONSUMER stuck unfinished          | stuck_keys
             late=CONSUMER stuck                     | stuck_keys behind
+            late=CONSUMER unfinished                | behind
             late=CONSUMER standstill                | behind
             late=GATE ring-wait                     | ring_wait
             late=GATE                               | behind
