@@ -136,6 +136,19 @@ class RingWaitRulesTest extends PartlyMovedRing {
     }
 
     @Test
+    void longJobsOfSeveralConsumersAreNoLossOfOrder() throws IOException {
+        start(NOTHING, NOTHING);
+        consume("a", 1);
+        consume("a", 1);
+        publish("a", "b", "old");
+        pass(40);
+
+        changeAndPublish();
+
+        assertEndedInOrder();
+    }
+
+    @Test
     void deletingAQueueWithSeveralConsumersRecordsNoLoss() throws IOException {
         start(NOTHING, NOTHING);
         consume("a", 1);
@@ -409,6 +422,20 @@ class RingWaitRulesTest extends PartlyMovedRing {
         ack(consume("a", 1), "old");
 
         assertEndedInOrder();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "b"})
+    void aRetirementIsNoClientOfTheRing(String retiring) throws IOException {
+        start(NOTHING, NOTHING);
+        ofB.close();
+        abandonWithBacklog();
+        changeAndPublish();
+
+        command(RingCatalogCommands.retire(retiring));
+        pass(40);
+
+        assertThat(lostOrders()).isEmpty();
     }
 
     @Test

@@ -149,7 +149,7 @@ final class BacklogMove implements BacklogDrain, Transfer.Source, QueueTarget.Se
         isFetching = true;
         long now = loop.nowMillis();
         while (isRequested && !isStopping && core.ready() > 0 && deliveries() <= 0 && !core.awaitsLoad(true, now)) {
-            Delivery delivery = core.get(false, now);
+            Delivery delivery = core.getForRetirement(now);
             if (delivery == null) {
                 break;
             }

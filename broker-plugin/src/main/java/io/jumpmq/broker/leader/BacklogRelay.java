@@ -95,7 +95,7 @@ final class BacklogRelay implements BacklogDrain {
     public void fetch() {
         long now = loop.nowMillis();
         while (hasCapacity() && core.ready() > 0 && core.unacknowledged() <= held && !core.awaitsLoad(true, now)) {
-            Delivery delivery = core.get(false, now);
+            Delivery delivery = core.getForRetirement(now);
             if (delivery == null) {
                 return;
             }

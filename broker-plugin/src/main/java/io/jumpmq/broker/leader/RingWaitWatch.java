@@ -63,6 +63,9 @@ final class RingWaitWatch {
     private long drainedEpoch;
     private volatile long safeEpoch;
 
+    /** When {@link #drainedEpoch} last rose, by the same clock as {@link #progressAt}. */
+    private long drainedAt;
+
     RingWaitWatch(LeaderContext leader, VirtualHost vhost, MessageQueue core, SafetyWaits safety, Barriers barriers) {
         this.context = leader.node();
         this.vhost = vhost;
@@ -218,7 +221,9 @@ final class RingWaitWatch {
         // If only messages that are put off hold this wait, a later one may still be making progress.
         long firstDue = core.unfinished().firstDuePosition();
         long lastEpoch = firstDue < barrier ? Long.MAX_VALUE : barriers.lastEpochUpTo(firstDue);
-        timeouts.check(vhost, queue, first, obstacle, stall.millis() - extension, lastEpoch);
+        // A wait that is over but for the log's flush can be overdue only if that flush stalls.
+        long stalledMillis = first.epoch() <= drainedEpoch ? timeouts.clock() - drainedAt : stall.millis();
+        timeouts.check(vhost, queue, first, obstacle, stalledMillis - extension, lastEpoch);
     }
 
     private void startTimeout(Obstacle expected) {
@@ -282,6 +287,7 @@ final class RingWaitWatch {
     private void awaitSafety(long epoch) {
         if (epoch > drainedEpoch) {
             drainedEpoch = epoch;
+            drainedAt = timeouts.clock();
             safety.add(
                     () -> mailbox.send(loop, () -> {
                         safeEpoch = Math.max(safeEpoch, epoch);

@@ -195,7 +195,13 @@ public final class MessageQueue {
      *     tells whether one will be
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
+        clients.polled(nowMillis);
         return fetch(Recipient.GET, noAck, nowMillis);
+    }
+
+    /** As {@link #get}, for the queue's retirement, which is no sign that a client is there. */
+    public @Nullable Delivery getForRetirement(long nowMillis) {
+        return fetch(Recipient.GET, false, nowMillis);
     }
 
     /** As {@link #get}, for an operator's move, which a pause of the whole queue does not stop. */
@@ -205,7 +211,6 @@ public final class MessageQueue {
 
     private @Nullable Delivery fetch(Recipient asking, boolean noAck, long nowMillis) {
         lease.fetched(nowMillis);
-        clients.polled(nowMillis);
         Delivery delivery = deliveries.get(asking, noAck, nowMillis);
         feed.followUp(deliveries, nowMillis);
         deliveries.noteBacklog(nowMillis);
