@@ -339,15 +339,15 @@ final class WaitInvariants {
         }
 
         /**
-         * Whether the queue has sent its last job within the last tick. The ledger counts a job as waiting until a
-         * client has it.
+         * Whether the queue has sent its last job within the last two ticks. The ledger counts a job as waiting until a
+         * client has it, which takes that long through another node.
          */
         private boolean isJustEmptied() {
             if (leader.figures().ready() > 0 || leader.figures().unacknowledged() == 0) {
                 return false;
             }
             return nowMillis - emptiedMillis.computeIfAbsent(queue.name(), name -> nowMillis)
-                    < ReplicatedCluster.TICK_MILLIS;
+                    < 2 * ReplicatedCluster.TICK_MILLIS;
         }
 
         /** The clients cannot know which deliveries are in flight, so the leader must have more ready messages than have a known age. */
