@@ -142,7 +142,7 @@ class QueueDrillsIT extends DrillScenario {
                            "dest-uri": "amqp://mover:secret@127.0.0.1:%d"}}""".formatted(node.amqpPort());
         assertThat(node.status("PUT", "parameters/shovel/%2F/s", shovel)).isEqualTo(201);
 
-        Row row = awaitRow(node, SHOVEL_STOPPED).advises("Restart the shovel once you have removed that cause");
+        Row row = awaitRow(node, SHOVEL_STOPPED).advises("The shovel retries by itself");
         // In one attempt, the client may notice the closed socket before it reads the reason.
         NodeProcess.await("the cause", () -> problems(node).out().contains("ACCESS_REFUSED"));
         paste("jumpmq ctl add_user mover secret --uri=" + node.uri());
