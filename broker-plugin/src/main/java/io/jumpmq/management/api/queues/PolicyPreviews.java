@@ -140,22 +140,26 @@ public final class PolicyPreviews {
                         .definition()
                         .equals(queue.policy().definition()))
                 .toList();
-        List<Map<String, @Nullable Object>> documents =
-                queues.of(call.withoutQuery().withoutBody(), affected, CONTENTS);
-        List<Loss> losses = new ArrayList<>();
-        for (int i = 0; i < affected.size(); i++) {
-            QueueRecord queue = affected.get(i);
-            QueueChangePreview preview = new QueueChangePreview(
-                    vhost,
-                    queue,
-                    QueueChanges.underPolicies(queue, policies),
-                    contents(documents.get(i)),
-                    call.broker().queues().defaultDeliveryLimit());
-            boolean isDown = QueueFields.DOWN.equals(documents.get(i).get("state"));
-            losses.add(new Loss(
-                    queue.name(), preview.messagesDropped(), isDown ? preview.lossesWhileDown() : preview.losses()));
-        }
-        return losses.stream().filter(loss -> !loss.texts.isEmpty());
+        return queues.inBatches(call.withoutQuery().withoutBody(), affected, CONTENTS)
+                .flatMap(document -> Stream.ofNullable(vhost.queue(String.valueOf(document.get("name"))))
+                        .map(queue -> loss(call, vhost, queue, document, policies)))
+                .filter(loss -> !loss.texts.isEmpty());
+    }
+
+    private static Loss loss(
+            Call call,
+            VirtualHost vhost,
+            QueueRecord queue,
+            Map<String, @Nullable Object> document,
+            List<Policy> policies) {
+        QueueChangePreview preview = new QueueChangePreview(
+                vhost,
+                queue,
+                QueueChanges.underPolicies(queue, policies),
+                contents(document),
+                call.broker().queues().defaultDeliveryLimit());
+        boolean isDown = QueueFields.DOWN.equals(document.get("state"));
+        return new Loss(queue.name(), preview.messagesDropped(), isDown ? preview.lossesWhileDown() : preview.losses());
     }
 
     /** No policy changes the keys, so their pauses do not matter. */

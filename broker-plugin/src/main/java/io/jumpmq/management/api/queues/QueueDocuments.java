@@ -64,7 +64,12 @@ public final class QueueDocuments {
      * down, with only the catalog's fields.
      */
     public List<Map<String, @Nullable Object>> of(Call call, List<QueueRecord> queues, Columns needed) {
-        return new Request(call).documents(queues, needed).toList();
+        return inBatches(call, queues, needed).toList();
+    }
+
+    /** As {@link #of}, but only one batch of documents is in memory at a time. */
+    Stream<Map<String, @Nullable Object>> inBatches(Call call, List<QueueRecord> queues, Columns needed) {
+        return new Request(call).documents(queues, needed);
     }
 
     /** The source of one request's documents, which also name the problems of rings' queues. */
