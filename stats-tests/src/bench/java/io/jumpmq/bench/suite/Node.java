@@ -3,6 +3,8 @@ package io.jumpmq.bench.suite;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -55,8 +57,10 @@ public final class Node {
         if (!process.isAlive()) {
             throw new IOException("a node exited with " + process.exitValue() + ":\n" + Files.readString(log));
         }
-        try (Connection connection = connect()) {
-            return connection.isOpen();
+        // The HTTP listener may open after the one for AMQP.
+        try (Connection connection = connect();
+                Socket http = new Socket(InetAddress.getLoopbackAddress(), ports.management())) {
+            return connection.isOpen() && http.isConnected();
         } catch (IOException | TimeoutException e) {
             return false;
         }
