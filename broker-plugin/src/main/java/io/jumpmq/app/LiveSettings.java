@@ -22,15 +22,17 @@ final class LiveSettings {
     private static final double MAX_HEAP_SHARE = 0.9;
 
     private final Settings started;
+    private final Map<String, String> described;
     private final Map<String, String> changed = new ConcurrentHashMap<>();
 
     LiveSettings(Settings started) {
         this.started = started;
+        this.described = started.described();
     }
 
     /** All settings, by key. */
     Map<String, String> all() {
-        Map<String, String> all = new LinkedHashMap<>(started.described());
+        Map<String, String> all = new LinkedHashMap<>(described);
         all.putAll(changed);
         return all;
     }
