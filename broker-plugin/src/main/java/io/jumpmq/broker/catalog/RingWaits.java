@@ -51,6 +51,9 @@ public final class RingWaits {
     /** The queues that have ever gained or lost keys of an ordered ring, and so have an epoch, by id. */
     private final Map<Long, QueueRecord> queues = new ConcurrentHashMap<>();
 
+    /** Those of {@link #losingQueues} that {@link #queue} does not know. */
+    private final Set<Long> deletedLosing = ConcurrentHashMap.newKeySet();
+
     /** The waits of one ring. */
     public List<RingWait> of(String exchange) {
         return all().stream()
@@ -85,6 +88,11 @@ public final class RingWaits {
     /** The ids of the queues that have lost keys in unfinished waits, in no order. */
     public Set<Long> losingQueues() {
         return Collections.unmodifiableSet(byLosing.keySet());
+    }
+
+    /** The ids of the deleted queues that have lost keys in unfinished waits, in no order. */
+    public Set<Long> deletedLosingQueues() {
+        return Collections.unmodifiableSet(deletedLosing);
     }
 
     /** The epoch of the first wait that holds this queue back; {@link Long#MAX_VALUE} if there is none. */
@@ -173,6 +181,15 @@ public final class RingWaits {
         assert !ringWait.gaining().contains(ringWait.queueId()) : ringWait + " waits for itself";
         add(byLosing, ringWait.queueId(), ringWait);
         ringWait.gaining().forEach(id -> add(byGaining, id, ringWait));
+        review(ringWait.queueId());
+    }
+
+    private void review(long queueId) {
+        if (!queues.containsKey(queueId) && byLosing.containsKey(queueId)) {
+            deletedLosing.add(queueId);
+        } else {
+            deletedLosing.remove(queueId);
+        }
     }
 
     /**
@@ -192,6 +209,7 @@ public final class RingWaits {
                 }
             }
         }
+        review(queueId);
         return released;
     }
 
@@ -209,10 +227,12 @@ public final class RingWaits {
     void raise(QueueRecord queue, long epoch) {
         queues.put(queue.id(), queue);
         queue.setEpoch(epoch);
+        review(queue.id());
     }
 
     void deleted(QueueRecord queue) {
         queues.remove(queue.id());
+        review(queue.id());
     }
 
     /** Called before a wait times out. It marks the waits that are chained to it, for {@link #followsTimeout}. */

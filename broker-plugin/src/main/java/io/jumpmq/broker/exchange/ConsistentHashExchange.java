@@ -140,7 +140,8 @@ public final class ConsistentHashExchange implements ExchangeType {
 
     /** The ring of one exchange. */
     public static final class ConsistentHashRouter implements Router {
-        private record Weighed(RingState<RingMember> state, Map<RingMember, Integer> weights) {}
+        private record Weighed(
+                RingState<RingMember> state, Map<RingMember, Integer> weights, List<RingMember> members) {}
 
         private volatile Ring<RingMember> ring;
         private volatile @Nullable Weighed weighed;
@@ -184,15 +185,25 @@ public final class ConsistentHashExchange implements ExchangeType {
         }
 
         /** The present {@link RingState#weights}, which are read from the buckets only once for each change. Any thread. */
-        @SuppressWarnings("ReferenceEquality") // Comparing the contents would read all buckets.
         public Map<RingMember, Integer> weights() {
+            return weighed().weights;
+        }
+
+        /** The keys of {@link #weights}, for access by position. */
+        public List<RingMember> members() {
+            return weighed().members;
+        }
+
+        @SuppressWarnings("ReferenceEquality") // Comparing the contents would read all buckets.
+        private Weighed weighed() {
             RingState<RingMember> state = ring.state();
             Weighed known = weighed;
             if (known == null || known.state != state) {
-                known = new Weighed(state, Collections.unmodifiableMap(state.weights()));
+                Map<RingMember, Integer> weights = state.weights();
+                known = new Weighed(state, Collections.unmodifiableMap(weights), List.copyOf(weights.keySet()));
                 weighed = known;
             }
-            return known.weights;
+            return known;
         }
 
         /** Counts the messages that arrived while the ring was empty. */

@@ -9,13 +9,10 @@ import io.jumpmq.broker.exchange.RingMember;
 import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.stats.QueueStat;
-import java.util.ArrayList;
+import io.jumpmq.plugin.Destination;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,19 +48,12 @@ public final class RingService {
             answeredBefore = now < nextRoundMillis + ROUND_MILLIS ? answered : 0;
             answered = 0;
             nextRoundMillis = now + ROUND_MILLIS;
-            ask(queuesOf(vhost, ringWait));
+            ask(nextQueues(vhost, ringWait));
         }
         return Math.max(answered, answeredBefore);
     }
 
-    private void ask(List<QueueRecord> queues) {
-        int count = Math.min(QUEUES_PER_ROUND, queues.size());
-        List<QueueRecord> asked = Stream.concat(
-                        Stream.ofNullable(longest).filter(queues::contains),
-                        IntStream.range(nextQueue, nextQueue + count).mapToObj(i -> queues.get(i % queues.size())))
-                .distinct()
-                .toList();
-        nextQueue = count == 0 ? 0 : (nextQueue + count) % queues.size();
+    private void ask(List<QueueRecord> asked) {
         asked.forEach(queue -> queue.port().statNow(loop, reply -> {
             if (reply instanceof QueueReply.Answered<QueueStat> stat
                     && stat.value().servedMillis() > answered) {
@@ -73,20 +63,33 @@ public final class RingService {
         }));
     }
 
-    /** The waiting queues, which may have left the ring since, and then the ring's other queues. */
-    private static List<QueueRecord> queuesOf(VirtualHost vhost, RingWait ringWait) {
+    /**
+     * Takes turns through the waiting queues, which may have left the ring since, and then through the ring's queues. Every
+     * queue of a large ring may be doing this, so it reads only those that it returns.
+     */
+    private List<QueueRecord> nextQueues(VirtualHost vhost, RingWait ringWait) {
         ExchangeRecord exchange = vhost.exchange(ringWait.exchange());
-        Set<QueueRecord> waiting = ringWait.gaining().stream()
-                .flatMap(id -> Stream.ofNullable(vhost.ringWaits().queue(id)))
-                .collect(Collectors.toCollection(LinkedHashSet::new));
-        List<QueueRecord> queues = new ArrayList<>(waiting);
-        if (exchange != null && exchange.router() instanceof ConsistentHashRouter ring) {
-            for (RingMember member : ring.weights().keySet()) {
-                if (member.destination() instanceof QueueRecord queue && !waiting.contains(queue)) {
-                    queues.add(queue);
-                }
+        ConsistentHashRouter ring =
+                exchange != null && exchange.router() instanceof ConsistentHashRouter own ? own : null;
+        List<Long> waiting = ringWait.gaining();
+        List<RingMember> members = ring == null ? List.of() : ring.members();
+        Set<QueueRecord> next = new LinkedHashSet<>();
+        if (longest != null
+                && ((ring != null && ring.weights().containsKey(new RingMember(longest)))
+                        || waiting.contains(longest.id()))) {
+            next.add(longest);
+        }
+        int size = waiting.size() + members.size();
+        for (int i = 0; i < Math.min(QUEUES_PER_ROUND, size); i++) {
+            int index = nextQueue % size;
+            nextQueue = index + 1;
+            Destination found = index < waiting.size()
+                    ? vhost.ringWaits().queue(waiting.get(index))
+                    : members.get(index - waiting.size()).destination();
+            if (found instanceof QueueRecord queue) {
+                next.add(queue);
             }
         }
-        return queues;
+        return List.copyOf(next);
     }
 }

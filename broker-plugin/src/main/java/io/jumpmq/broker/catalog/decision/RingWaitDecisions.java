@@ -272,8 +272,8 @@ final class RingWaitDecisions {
      * soon as the deleted queue is not itself held back by an earlier wait.
      */
     private void endThoseOfDeletedQueues(List<Change> changes) {
-        Stream<RingWait> earlier = ringWaits.losingQueues().stream()
-                .filter(id -> ringWaits.queue(id) == null || deleted.contains(id))
+        Stream<RingWait> earlier = Stream.concat(ringWaits.deletedLosingQueues().stream(), deleted.stream())
+                .distinct()
                 .flatMap(id -> ringWaits.ofQueue(id).stream());
         Stream<RingWait> added = begun.stream().filter(ringWait -> !remains(ringWait.queueId(), ringWait.queue()));
         for (RingWait ringWait :
