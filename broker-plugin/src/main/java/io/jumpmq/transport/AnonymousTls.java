@@ -62,7 +62,7 @@ public record AnonymousTls(SslContext server, SslContext client) {
         }
     }
 
-    /** Nobody checks the name or the dates of this certificate, but its format requires them. */
+    /** No node checks the name or the dates of this certificate, but its format requires them. */
     private static X509Certificate selfSigned(KeyPair keys) throws GeneralSecurityException, IOException {
         AlgorithmIdentifier algorithm = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
         X500Name name = new X500Name("CN=jumpmq");

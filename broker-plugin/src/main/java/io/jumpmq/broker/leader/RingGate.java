@@ -49,7 +49,7 @@ final class RingGate {
 
     private Timer timer = Timer.NONE;
 
-    /** Whether a call of {@link #followNotice} is on its way. */
+    /** Whether a call of {@link #followNotice} is pending. */
     private final AtomicBoolean isNoticePending = new AtomicBoolean();
 
     // Null until the queue has its first barrier.
@@ -117,7 +117,7 @@ final class RingGate {
     }
 
     /**
-     * Whether the catalog's loop must send a notice of a change, which must then call {@link #followNotice}. A notice that is on its way
+     * Whether the catalog's loop must send a notice of a change, which must then call {@link #followNotice}. A pending notice
      * covers later changes too. A queue may wait for hundreds of others, whose waits all end at about the same time.
      */
     boolean needsNotice() {
@@ -215,7 +215,7 @@ final class RingGate {
         }
     }
 
-    /** A queue is told of a change with a delay, for which its keys must not wait. */
+    /** A queue learns of a change with a delay, for which its keys must not wait. */
     private void poll(VirtualHost vhost) {
         if (followedEpoch != Math.min(queue.epoch(), barriers.lastEpoch())) {
             follow();

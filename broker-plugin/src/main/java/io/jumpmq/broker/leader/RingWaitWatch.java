@@ -242,7 +242,7 @@ final class RingWaitWatch {
                         .reduce(0, Math::max);
     }
 
-    /** Whether a queue's keys may be in order although nobody has asked for that: it has one consumer, or has had some. */
+    /** Whether a queue's keys may be in order although no application has asked for that: it has one consumer, or has had some. */
     static boolean hasOrderOfItsOwn(MessageQueue core) {
         return core.figures().consumers() <= 1 && !core.clients().hasNeverHadConsumer();
     }

@@ -30,7 +30,7 @@ function allows(pattern = "", name) {
     }
 }
 
-/** The name of the delayed exchange whose messages this queue holds, or undefined. Nobody may use such a queue directly. */
+/** The name of the delayed exchange whose messages this queue holds, or undefined. No user may use such a queue directly. */
 export const delayedExchangeOf = queue => /^amq\.delayed\.(.*)/s.exec(queue)?.[1];
 
 /** Whether the user may do all of "configure", "write" and "read" that are given. A name of null stands for some name, and a `vhost` of "" for some virtual host. */

@@ -43,7 +43,7 @@ function missing([resource, ...names]) {
     const name = names[hasVhost ? 1 : 0];
     return Object.hasOwn(NOUNS, resource) && name !== undefined && (names.length <= 3 || names[2] === "bindings")
         ? `The ${NOUNS[resource]} “${name}” does not exist${hasVhost ? ` in the virtual host “${names[0]}”` : ""}.`
-        : "The broker has not found this object. Somebody may have removed it meanwhile.";
+        : "The broker has not found this object. Another user or an application may have removed it meanwhile.";
 }
 
 /** The broker's reason as a sentence. Some reasons are only codes, because tools expect those of RabbitMQ. */

@@ -133,7 +133,7 @@ export function acceptsShovelDeletion(view, { vhost, name }) {
     return confirmHarm({ title: "Delete this shovel?", button: "Delete the shovel", name, preview, told: found => line(found.description), harm: found => found.backlog ?? 0 });
 }
 
-/** A shovel declares its destination queue, so after a typing error it would drain its source into a queue that nobody reads. */
+/** A shovel declares its destination queue, so after a typing error it would drain its source into a queue without a consumer. */
 export async function acceptsNewQueue(view, definition) {
     const find = async side => {
         const [, vhost] = /^amqps?:\/\/(?:[^/]*@)?(?:\/([^?]*))?(?:\?|$)/.exec([definition[`${side}-uri`]].flat()[0]) ?? [null, null];

@@ -34,7 +34,7 @@ export function notice(text, kind = "done") {
     [...notices.querySelectorAll(`.${kind}`)].slice(0, -MOST_NOTICES).forEach(old => old.remove());
 }
 
-/** Does something for the user; what goes wrong is told. Returns whether it went well. */
+/** Runs an action for the user, and shows any error. Returns whether the action succeeded. */
 export async function attempt(action) {
     try {
         await action();
