@@ -37,6 +37,7 @@ class SpreadClusterTest extends ReplicationScenario {
     private final List<Worker> lastServed = new ArrayList<>(Collections.nCopies(QUEUES.size(), null));
     private final Map<Integer, Integer> lastDone = new HashMap<>();
     private RingClient publisher;
+    private int prefetch = 3;
     private int published;
     private int clients;
 
@@ -56,7 +57,7 @@ class SpreadClusterTest extends ReplicationScenario {
             SimulatedNode broker = node(node).broker();
             peer = new SimulatedClient(broker, ++clients, broker.loops().get(0), this, FieldTable.EMPTY);
             peer.send(1, new Method.ChannelOpen());
-            peer.send(1, new Method.BasicQos(0, 3, isPrefetchShared));
+            peer.send(1, new Method.BasicQos(0, prefetch, isPrefetchShared));
             queues.forEach(queue ->
                     peer.send(1, new Method.BasicConsume(queue, queue, false, false, false, false, arguments)));
             workers.add(this);
@@ -130,6 +131,20 @@ class SpreadClusterTest extends ReplicationScenario {
                 .sum();
     }
 
+    @Test
+    void aWorkerThatStartsRightAfterThePolicyDoesNotTakeTheBacklog() throws IOException {
+        start("quorum");
+        run(30);
+        prefetch = 0;
+
+        spread(true);
+        Worker first = new Worker(1, false);
+        cluster.run(600);
+        first.peer.listen();
+
+        assertThat(first.held).hasSizeBetween(1, published / 6);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"classic", "quorum"})
     void aPolicySpreadsTheQueuesWhileItIsOn(String type) throws IOException {
@@ -148,7 +163,6 @@ class SpreadClusterTest extends ReplicationScenario {
         assertThat(handOvers(0, 1, 2)).isEqualTo(4);
 
         spread(false);
-        run(1); // The nodes read the rings 250 ms after a change, and a queue reacts to a new worker sooner.
         new Worker(1, isPrefetchShared);
         run(6);
         assertThat(shares()).containsExactly(2, 2, 2, 0);

@@ -8,6 +8,7 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.RingTopology;
 import io.jumpmq.broker.catalog.VirtualHost;
+import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.queue.delivery.RingShares;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the queues of the rings that have {@code x-spread-consumers} their {@linkplain RingShares.Place places}. It reads those rings
- * shortly after the catalog has changed, so a series of binds costs one reading. It does nothing while no ring has the setting. It
+ * after the catalog has changed, but at most four times a second, so a series of binds costs few readings. It does nothing while no ring has the setting. It
  * runs on the catalog's loop.
  *
  * <p>It also gives those queues a single active consumer. A bound queue gets that at once, before its first message. A queue that
  * leaves the ring keeps it for its backlog.
  */
 public final class SpreadRings {
-    private static final long READ_DELAY_MILLIS = 250;
+    private static final long READ_INTERVAL_MILLIS = 250;
 
     private final QueueContext context;
 
@@ -38,6 +39,7 @@ public final class SpreadRings {
     private volatile Map<QueueRecord, RingShares.Place> places = Map.of();
     private final Set<QueueRecord> singleActive = new LinkedHashSet<>();
     private boolean isReadScheduled;
+    private long nextReadMillis;
 
     SpreadRings(QueueContext context) {
         this.context = context;
@@ -61,7 +63,8 @@ public final class SpreadRings {
         }
         if (!vhosts.isEmpty() && !isReadScheduled) {
             isReadScheduled = true;
-            context.commands().loop().schedule(this::read, READ_DELAY_MILLIS);
+            Loop loop = context.commands().loop();
+            loop.schedule(this::read, Math.max(0, nextReadMillis - loop.nowMillis()));
         }
     }
 
@@ -72,6 +75,7 @@ public final class SpreadRings {
 
     private void read() {
         isReadScheduled = false;
+        nextReadMillis = context.commands().loop().nowMillis() + READ_INTERVAL_MILLIS;
         Catalog catalog = context.commands().catalog();
         Map<ExchangeRecord, RingShares> nextShares = new HashMap<>();
         Map<QueueRecord, RingShares.Place> next = new LinkedHashMap<>();
