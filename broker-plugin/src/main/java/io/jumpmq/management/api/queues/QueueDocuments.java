@@ -68,7 +68,7 @@ public final class QueueDocuments {
     }
 
     /** As {@link #of}, but only one batch of documents is in memory at a time. */
-    Stream<Map<String, @Nullable Object>> inBatches(Call call, List<QueueRecord> queues, Columns needed) {
+    public Stream<Map<String, @Nullable Object>> inBatches(Call call, List<QueueRecord> queues, Columns needed) {
         return new Request(call).documents(queues, needed);
     }
 

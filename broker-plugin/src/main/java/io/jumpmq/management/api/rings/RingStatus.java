@@ -28,11 +28,13 @@ import io.jumpmq.management.stats.Statistics;
 import io.jumpmq.plugin.Destination;
 import io.jumpmq.ring.RingChange;
 import io.jumpmq.ring.RingState;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -100,7 +102,8 @@ final class RingStatus {
         List<ScatterGather.Part> parts = counts.apply(workers.question());
         RingDeadEnds deadEnds = new RingDeadEnds(parts, state);
         RingObservations observed = new RingObservations(state, new RingTraffic(parts, state), deadEnds);
-        Map<RingMember, DestinationState> states = states(plain, state.weights().keySet());
+        Set<RingMember> members = state.weights().keySet();
+        Map<RingMember, DestinationState> states = states(plain, members);
         RingOrder ordering = order.document(plain);
         HeldKeys held = pauses.document(call);
         ExchangeRecord exchange = call.visibleVhost().requireExchange(call.at("exchange"));
@@ -108,8 +111,12 @@ final class RingStatus {
         List<Map<String, @Nullable Object>> rows = problems.rows(exchange);
         List<Map<String, @Nullable Object>> listed = rows.subList(0, Math.min(rows.size(), MAX_PROBLEMS));
         List<StatusDocument.Destination> destinations = new ArrayList<>();
-        states.forEach((member, one) -> destinations.add(observed.destination(
-                member, one, problems.worstOf(exchange, member.destination(), deadEnds.isDeadEnd(member)))));
+        for (RingMember member : members) {
+            destinations.add(observed.destination(
+                    member,
+                    Objects.requireNonNull(states.get(member)),
+                    problems.worstOf(exchange, member.destination(), deadEnds.isDeadEnd(member))));
+        }
         int downBuckets = destinations.stream()
                 .filter(one -> RingReachability.DOWN.equals(one.state().state()))
                 .mapToInt(StatusDocument.Destination::weight)
@@ -218,22 +225,24 @@ final class RingStatus {
         return RingPauses.mayRead(call, call.at("exchange"));
     }
 
-    /** The states of these destinations, in their order. */
+    /** The states of these destinations. It keeps only one batch of the queues' documents at a time. */
     private Map<RingMember, DestinationState> states(Call call, Set<RingMember> members) {
-        List<QueueRecord> records = members.stream()
-                .map(RingMember::destination)
-                .filter(QueueRecord.class::isInstance)
-                .map(QueueRecord.class::cast)
-                .toList();
-        Map<Destination, Map<String, @Nullable Object>> documents = new HashMap<>();
-        List<Map<String, @Nullable Object>> answers = queues.of(call, records, STATE);
-        for (int i = 0; i < records.size(); i++) {
-            documents.put(records.get(i), answers.get(i));
-        }
         RingReachability reachability = new RingReachability(node);
-        Map<RingMember, DestinationState> states = new LinkedHashMap<>();
-        members.forEach(member -> states.put(
-                member, state(call, member, documents.getOrDefault(member.destination(), Map.of()), reachability)));
+        List<QueueRecord> records = new ArrayList<>();
+        Deque<RingMember> asked = new ArrayDeque<>();
+        Map<RingMember, DestinationState> states = new HashMap<>();
+        for (RingMember member : members) {
+            if (member.destination() instanceof QueueRecord queue) {
+                records.add(queue);
+                asked.add(member);
+            } else {
+                states.put(member, state(call, member, Map.of(), reachability));
+            }
+        }
+        queues.inBatches(call, records, STATE).forEachOrdered(document -> {
+            RingMember member = asked.remove();
+            states.put(member, state(call, member, document, reachability));
+        });
         return states;
     }
 
