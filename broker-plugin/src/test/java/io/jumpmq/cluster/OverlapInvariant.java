@@ -4,9 +4,11 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.simulation.EventCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Checks that no key of a quorum queue in a {@link KeyedWorkStory} is with two workers at once. A worker has a job from its
@@ -33,6 +35,9 @@ final class OverlapInvariant {
     private final ReplacedLeaderInvariant replaced;
     private Map<Delivery, Start> starts = new LinkedHashMap<>();
 
+    /** A delivery stays timed out, even if the timeout is raised before its successor reaches a worker. */
+    private final Set<Delivery> timedOut = new HashSet<>();
+
     OverlapInvariant(WorkContext context) {
         this.cluster = context.cluster();
         this.counts = context.counts();
@@ -49,6 +54,9 @@ final class OverlapInvariant {
                 Delivery delivery = new Delivery(worker, tag, job);
                 Start start = earlier.get(delivery);
                 starts.put(delivery, start == null ? now(worker) : start);
+                if (hasTimedOut(delivery)) {
+                    timedOut.add(delivery);
+                }
                 List<Delivery> others =
                         places.computeIfAbsent(new Place(worker.queue(), job.key), place -> new ArrayList<>(1));
                 for (Delivery other : others) {
@@ -59,6 +67,7 @@ final class OverlapInvariant {
                 others.add(delivery);
             });
         }
+        timedOut.retainAll(starts.keySet());
     }
 
     private Start now(WorkClient worker) {
@@ -69,7 +78,7 @@ final class OverlapInvariant {
         QueueRecord queue = WorkNodes.record(one.worker.node, one.worker.queue());
         if (queue == null || !queue.settings().quorum() || queue.name().equals(WorkLedger.DEAD_LETTERS)) {
             return;
-        } else if (hasTimedOut(one, queue) || hasTimedOut(other, queue)) {
+        } else if (timedOut.contains(one) || timedOut.contains(other)) {
             return;
         } else if (!mayOverlap(one, other) && !mayOverlap(other, one)) {
             throw new AssertionError(
@@ -78,8 +87,10 @@ final class OverlapInvariant {
         counts.add("overlaps with a node that was declared down");
     }
 
-    private boolean hasTimedOut(Delivery delivery, QueueRecord queue) {
-        long timeoutMillis = queue.settings().consumerTimeoutMillis().orElse(0);
+    private boolean hasTimedOut(Delivery delivery) {
+        QueueRecord queue = WorkNodes.record(delivery.worker.node, delivery.worker.queue());
+        long timeoutMillis =
+                queue == null ? 0 : queue.settings().consumerTimeoutMillis().orElse(0);
         return timeoutMillis > 0
                 && cluster.nowMillis() - starts.get(delivery).millis >= timeoutMillis
                 && !delivery.worker.hasExtended(delivery.tag);
