@@ -17,7 +17,7 @@ import java.util.Set;
  *
  * <ul>
  * <li>A wait ends within 30 s of its change or of the last progress of its old queue, unless no worker runs. A message that has
- *     counted down is no progress.
+ *     counted down is no progress. The time between two polls does not count.
  * <li>A message whose key has not moved reaches a worker that has room for it.
  * </ul>
  */
@@ -130,7 +130,7 @@ final class GoodDayWaits {
     private void checkLength(RingWait ringWait) {
         int seconds = stalledSeconds.merge(ringWait, 1, Integer::sum);
         counts.add(secondsOfWaitsOf(application.row));
-        if (seconds > TIMEOUT_SECONDS + SLACK_SECONDS) {
+        if (seconds > TIMEOUT_SECONDS + SLACK_SECONDS + application.row.pollMillis / 1_000) {
             application.violated("moved keys wait for more than 30 s", ringWait.toString());
         }
     }
