@@ -74,6 +74,7 @@ final class CatchUp {
         beginHolding();
         leadership.localLog().inventory(own -> {
             if (follower.isCatchingUpBy(this)) {
+                follower.lane().comparisons().ended(follower);
                 apply(Difference.of(own, theirs), own);
             }
         });

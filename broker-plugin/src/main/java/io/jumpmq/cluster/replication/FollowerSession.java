@@ -189,6 +189,7 @@ final class FollowerSession {
         flushed = 0;
         majorityMark = 0;
         catchUp = null;
+        lane.comparisons().ended(this);
         state = ReplicationStatus.State.DISCONNECTED;
         leadership.healing().disconnected(this);
     }

@@ -2,7 +2,6 @@ package io.jumpmq.cluster.replication;
 
 import io.jumpmq.broker.catalog.replica.Replica;
 import io.jumpmq.broker.node.NodeId;
-import io.jumpmq.broker.queue.stored.Inventory;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.cluster.link.BatchReader;
 import io.jumpmq.cluster.link.BatchWriter;
@@ -13,6 +12,7 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -81,6 +81,7 @@ final class LeaderLane implements LaneHandler {
     private final Map<Integer, FollowerSession> sessions = new HashMap<>();
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
     private final CatchUpQueue catchUp;
+    private final Comparisons comparisons;
     private @Nullable Connection connection;
     private boolean isConnecting;
     private boolean isOpen;
@@ -110,6 +111,7 @@ final class LeaderLane implements LaneHandler {
         this.node = node;
         this.there = there;
         this.catchUp = new CatchUpQueue(shared, this);
+        this.comparisons = new Comparisons(shared.loop, sessions::get);
     }
 
     void add(FollowerSession follower) {
@@ -175,6 +177,10 @@ final class LeaderLane implements LaneHandler {
 
     boolean isBacklogged() {
         return isBacklogged;
+    }
+
+    Comparisons comparisons() {
+        return comparisons;
     }
 
     CatchUpQueue catchUp() {
@@ -337,18 +343,18 @@ final class LeaderLane implements LaneHandler {
         ByteBuf in = open.in.receive(fragment);
         while (in.isReadable()) {
             Protocol.Response type = Protocol.readResponse(in);
-            FollowerSession follower = sessions.get(in.readInt());
+            int session = in.readInt();
+            FollowerSession follower = sessions.get(session);
             switch (type) {
                 case HELLO -> onHello(in.readInt());
                 case PONG -> {}
                 case HAVE -> onFlushed(in.readLong());
                 case FULL -> onFull(in.readBoolean());
                 case INVENTORY, INVENTORY_WITH_CHECKSUMS -> {
-                    Inventory inventory =
-                            Protocol.readInventory(in, type == Protocol.Response.INVENTORY_WITH_CHECKSUMS);
-                    if (follower != null) {
-                        follower.accepted(inventory);
-                    }
+                    boolean hasChecksums = type == Protocol.Response.INVENTORY_WITH_CHECKSUMS;
+                    int start = in.readerIndex();
+                    Protocol.readInventory(in, hasChecksums); // Only reading it finds its end.
+                    comparisons.add(session, ByteBufUtil.getBytes(in, start, in.readerIndex() - start), hasChecksums);
                 }
                 case ADOPTED -> {
                     long version = in.readLong();
