@@ -20,6 +20,9 @@ public final class Census {
     /** What it takes in addition on its leader's node after a change of leader, when each node has resumed there. */
     static final long LEADER_BYTES = 15_000;
 
+    /** How much more a queue takes on its first leader's node once that node has restarted, or has got the queue back. */
+    private static final long RESTART_BYTES = 4_000;
+
     /**
      * The objects of one kind in one virtual host.
      *
@@ -64,6 +67,19 @@ public final class Census {
         followed.keySet().removeIf(leader -> !hasQuorumWithout(leader, catalog.cluster()));
         failoverBytes =
                 LEADER_BYTES * followed.values().stream().max(Long::compare).orElse(0L);
+        if (hasQuorumWithout(self, catalog.cluster())) {
+            failoverBytes += RESTART_BYTES * countLedInFirstEpoch(catalog, self);
+        }
+    }
+
+    private static long countLedInFirstEpoch(Catalog catalog, NodeId self) {
+        return catalog.vhosts().stream()
+                .flatMap(vhost -> vhost.queues().stream())
+                .map(QueueRecord::replicas)
+                .filter(replicas -> replicas != null
+                        && replicas.epoch() == 1
+                        && replicas.leader().node().equals(self))
+                .count();
     }
 
     /** The typical size of a queue on its leader's node. A follower takes and reserves as much. */
@@ -123,7 +139,7 @@ public final class Census {
         return typicalBytes;
     }
 
-    /** What this node would need in addition, after the costliest failure of one more node that leaves a quorum. */
+    /** What this node would need in addition, after its own restart and the costliest failure of one more node that leaves a quorum. */
     public long failoverBytes() {
         return failoverBytes;
     }

@@ -67,9 +67,9 @@ class FailoverMemoryTest {
     }
 
     @Test
-    void eachFollowerCountsAllQueuesOfTheNodeThatLeadsMost() {
-        assertThat(failoverBytesOf(1)).isEqualTo(15_000);
-        assertThat(failoverBytesOf(2)).isEqualTo(30_000);
+    void eachNodeCountsAllQueuesOfTheNodeThatLeadsMostAndItsOwnRestart() {
+        assertThat(failoverBytesOf(1)).isEqualTo(15_000 + 2 * 4_000);
+        assertThat(failoverBytesOf(2)).isEqualTo(30_000 + 4_000);
         assertThat(failoverBytesOf(3)).isEqualTo(30_000);
     }
 
