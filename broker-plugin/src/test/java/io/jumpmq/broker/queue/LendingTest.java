@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -234,6 +235,88 @@ class LendingTest {
 
         assertThat(test.awaitDone(test.publish("t/k", 40), 10_000)).isLessThan(10_000);
         assertThat(failures[0]).isZero();
+    }
+
+    /** Lets each consumer acknowledge once it holds a full batch. Returns the jobs that each one holds. */
+    private Map<QueueConsumer, List<TimedWorkers.Job>> workInBatches(ToIntFunction<QueueConsumer> batchSize) {
+        test = new TimedWorkers(rules(Balance.AUTO, false));
+        Map<QueueConsumer, List<TimedWorkers.Job>> batches = new HashMap<>();
+        test.handler = job -> {
+            List<TimedWorkers.Job> batch = batches.computeIfAbsent(job.consumer, consumer -> new ArrayList<>());
+            batch.add(job);
+            if (batch.size() == batchSize.applyAsInt(job.consumer)) {
+                batch.forEach(held -> held.ack(JOB_MILLIS));
+                batch.clear();
+            }
+        };
+        return batches;
+    }
+
+    private List<String> publishEachSecond(String prefix, int seconds) {
+        List<String> names = List.of(ScriptedQueue.names(prefix, seconds));
+        for (String name : names) {
+            test.publish(name);
+            test.pass(1_000);
+        }
+        return names;
+    }
+
+    @Test
+    void aConsumerCompletesItsBatchAlthoughItHasBeenSilentForLongerThanTheOthers() {
+        workInBatches(consumer -> 50);
+        test.join(2, 100, 0);
+        test.publish("t/burst", 2_030);
+        test.pass(1_000);
+        test.join(1, 100, 0);
+
+        List<String> early = publishEachSecond("t/early", 100);
+        publishEachSecond("t/k", 400);
+
+        assertThat(test.doneMillis.keySet()).containsAll(early);
+    }
+
+    @Test
+    void aConsumerThatStatesItsBatchCompletesItBesideOneThatAcknowledgesEachMessage() {
+        workInBatches(consumer -> Math.max(1, consumer.options().concurrency()));
+        test.join(1, 100, 0);
+        test.join(1, 100, 50);
+
+        List<String> early = publishEachSecond("t/early", 40);
+        publishEachSecond("t/k", 400);
+
+        assertThat(test.doneMillis.keySet()).containsAll(early);
+    }
+
+    @Test
+    void aConsumerThatHangsCollectsAtMostTwoBatches() {
+        List<QueueConsumer> hung = new ArrayList<>();
+        Map<QueueConsumer, List<TimedWorkers.Job>> batches =
+                workInBatches(consumer -> hung.contains(consumer) ? Integer.MAX_VALUE : 20);
+        test.join(2, 20, 0);
+        test.publish("t/burst", 2_000);
+        test.pass(10_000);
+        hung.addAll(test.join(1, 1_000, 0));
+
+        publishEachSecond("t/k", 600);
+
+        assertThat(batches.get(hung.get(0))).hasSizeBetween(20, 40);
+    }
+
+    @Test
+    void aThreadPoolThatHangsLongAfterABurstCollectsFewMessages() {
+        test = new TimedWorkers(rules(Balance.AUTO, false));
+        QueueConsumer pool = test.join(2, 100, 0).get(0);
+        test.publish("t/burst", 2_000);
+        publishEachSecond("t/first", 100);
+        test.handler = job -> {
+            if (job.consumer != pool) {
+                job.ack(JOB_MILLIS);
+            }
+        };
+
+        publishEachSecond("t/k", 600);
+
+        assertThat(pool.unacknowledged()).isBetween(1, 20);
     }
 
     @Test

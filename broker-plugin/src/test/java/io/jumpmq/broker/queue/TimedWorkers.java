@@ -111,11 +111,16 @@ final class TimedWorkers implements ConsumerEndpoint {
 
     /** Adds workers that each process this many messages at once, and prefetch no others. */
     List<QueueConsumer> join(int workers, int handlers) {
+        return join(workers, handlers, handlers);
+    }
+
+    /** @param concurrency their {@code x-concurrency}, or 0 */
+    List<QueueConsumer> join(int workers, int prefetch, int concurrency) {
         List<QueueConsumer> joined = new ArrayList<>();
         for (int i = 0; i < workers; i++) {
             String id = "w" + serial++;
-            MemberOptions options = new MemberOptions(id, 1, 0, false, handlers);
-            joined.add(new QueueConsumer(this, new Subscription(id, false, false, handlers, false, 0, options)));
+            MemberOptions options = new MemberOptions(id, 1, 0, false, concurrency);
+            joined.add(new QueueConsumer(this, new Subscription(id, false, false, prefetch, false, 0, options)));
             queue.join(joined.get(i), now);
         }
         queue.tick(now);

@@ -289,7 +289,7 @@ public final class LagControl {
             members.roster().move(moves);
             members.review(nowMillis);
             if (members.roster().balance() == Balance.AUTO
-                    && Lending.review(round.members(), buckets.turns().pool(), nowMillis)) {
+                    && Lending.review(round.members(), members.windows(), buckets.turns().pool(), nowMillis)) {
                 members.assignBuckets(nowMillis);
             }
         }

@@ -93,6 +93,12 @@ public final class AckPattern {
         return overlap;
     }
 
+    /** Its largest recent batch; 1 if most of its recent batches had only one message, as with a thread pool after a burst. */
+    public double batchSize() {
+        int singles = Integer.bitCount(singleBatches & ((1 << OBSERVATIONS) - 1));
+        return 2 * singles > OBSERVATIONS ? 1 : largestBatch;
+    }
+
     /** Whether the latest acknowledgement belongs to the same batch as the one before. */
     boolean isInBatch() {
         return batch > 1;

@@ -1,5 +1,6 @@
 package io.jumpmq.broker.queue.elastic.balancing;
 
+import io.jumpmq.broker.queue.elastic.members.ConsumerWindows;
 import io.jumpmq.broker.queue.elastic.members.ElasticMember;
 import io.jumpmq.broker.queue.elastic.turns.Owner;
 import java.util.List;
@@ -17,17 +18,17 @@ public final class Lending {
     private Lending() {}
 
     /** To be called after each of the {@link LagMeter}'s rounds. Returns whether a member has changed. */
-    public static boolean review(List<MemberLag> lags, Owner pool, long nowMillis) {
+    public static boolean review(List<MemberLag> lags, ConsumerWindows windows, Owner pool, long nowMillis) {
         lags.forEach(lag -> sampleRoom(lag.member(), pool, nowMillis));
-        boolean isAnyWorking = lags.stream().anyMatch(lag -> works(lag) && !mayHang(lag, nowMillis));
-        boolean isAnyIdle = lags.stream().anyMatch(lag -> works(lag) && isIdle(lag.member()));
+        boolean isAnyWorking = lags.stream().anyMatch(lag -> works(lag, windows) && !mayHang(lag, nowMillis));
+        boolean isAnyIdle = lags.stream().anyMatch(lag -> works(lag, windows) && isIdle(lag.member()));
         boolean hasChanged = false;
         for (MemberLag lag : lags) {
             // A consumer that hangs with free prefetch would only collect more messages, so it counts as full.
-            boolean lends = (lag.isStalled() && isAnyWorking)
+            boolean lends = (seemsToHang(lag, windows) && isAnyWorking)
                     || (isAnyIdle && isHeldBack(lag.member()))
                     || isFullForLong(lag.member(), isAnyIdle, nowMillis);
-            hasChanged |= lag.member().setLending(lends, works(lag) || !isAnyWorking);
+            hasChanged |= lag.member().setLending(lends, works(lag, windows) || !isAnyWorking);
         }
         return hasChanged;
     }
@@ -41,8 +42,13 @@ public final class Lending {
         }
     }
 
-    private static boolean works(MemberLag lag) {
-        return !lag.isStalled() && !lag.member().failures().isSuspect();
+    private static boolean works(MemberLag lag, ConsumerWindows windows) {
+        return !seemsToHang(lag, windows) && !lag.member().failures().isSuspect();
+    }
+
+    /** A consumer that waits for a full batch is stalled too, but could never acknowledge if it got no further messages. */
+    private static boolean seemsToHang(MemberLag lag, ConsumerWindows windows) {
+        return lag.isStalled() && !windows.mayAwaitBatch(lag.member());
     }
 
     /** No member counts as stalled while the processing time is unknown, so one that gets nothing for long may be. */

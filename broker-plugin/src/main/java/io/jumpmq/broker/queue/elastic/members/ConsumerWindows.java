@@ -18,8 +18,8 @@ public final class ConsumerWindows {
     private final Buckets buckets;
     private ElasticSettings settings;
 
-    /** The concurrency of the consumer that acknowledged last. */
-    private double usualConcurrency;
+    /** The pattern of the consumer that acknowledged last. A new consumer probably runs the same program. */
+    private AckPattern usual = new AckPattern();
 
     private long reviewMillis = QueueEntry.NEVER;
 
@@ -68,7 +68,7 @@ public final class ConsumerWindows {
             profile.acknowledged(consumer, entry.deliveryNumber(), demand, latencyMillis, nowMillis);
             Objects.requireNonNull(member.window())
                     .acknowledged(entry.depth(), consumer.delivered(), consumer.unacknowledged(), latencyMillis);
-            usualConcurrency = profile.pattern().concurrency();
+            usual = profile.pattern();
             charge(entry, profile, profile.costMillis(latencyMillis));
         } else if (entry.fetched()) {
             buckets.turns().took(entry.tenant(), latencyMillis);
@@ -90,6 +90,18 @@ public final class ConsumerWindows {
     }
 
     // Silent consumers.
+
+    /**
+     * Whether a member's consumer may be silent only because its batch is incomplete: it has room, and holds fewer deliveries than
+     * it has stated, or than two of its batches. One batch would not be enough, because a batch can arrive in parts.
+     */
+    public boolean mayAwaitBatch(ElasticMember member) {
+        QueueConsumer consumer = Objects.requireNonNull(member.active());
+        AckPattern pattern = member.profile().pattern();
+        double batch = (pattern.hasAcknowledged() ? pattern : usual).batchSize();
+        return consumer.hasRoom()
+                && consumer.unacknowledged() < Math.max(consumer.options().concurrency(), 2 * batch);
+    }
 
     void planReview(@Nullable QueueConsumer consumer, long nowMillis) {
         if (consumer != null && consumer.hasDeliveryWindow() && consumer.unacknowledged() > 0) {
@@ -121,7 +133,7 @@ public final class ConsumerWindows {
     }
 
     /**
-     * How many deliveries a silent consumer may have at once. A new one probably runs the same program as the others.
+     * How many deliveries a silent consumer may have at once.
      *
      * <p>The number doubles each time unless someone gains from the messages that are held back: other tenants, or another
      * consumer that can take over from one that has stopped. A new consumer has not stopped. Its first batch must be complete
@@ -130,6 +142,6 @@ public final class ConsumerWindows {
     private int leastDeliveries(ElasticMember member, boolean isAnotherResponsive) {
         boolean isNew = !member.profile().pattern().hasAcknowledged();
         boolean holdsBack = settings.tenants() != null || (isAnotherResponsive && !isNew);
-        return Math.max(isNew ? (int) Math.ceil(usualConcurrency) : 0, holdsBack ? 0 : 2 * member.unsettled());
+        return Math.max(isNew ? (int) Math.ceil(usual.concurrency()) : 0, holdsBack ? 0 : 2 * member.unsettled());
     }
 }
