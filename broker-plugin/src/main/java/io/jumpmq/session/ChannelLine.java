@@ -1,5 +1,6 @@
 package io.jumpmq.session;
 
+import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.ChannelProgress.Turn;
 import io.jumpmq.broker.queue.port.UnackedDeliveries;
@@ -7,6 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,12 @@ import org.jspecify.annotations.Nullable;
 public final class ChannelLine<T extends ChannelLine.Held> {
     /** A client that has passed more deliveries does not work in one line. Its queues then judge each consumer alone. */
     static final int MAX_PASSED = 10_000;
+
+    /**
+     * From this age of its current delivery on, the channel has a backlog. A queue that hands over must hear of that before it has
+     * waited {@link SpreadLimits#stallMillis} for a settlement, so a channel without a backlog looks for one twice in this time.
+     */
+    private static final long BACKLOG_MILLIS = SpreadLimits.DEFAULT.stallMillis() / 2;
 
     /** A consumer whose deliveries are in the line. */
     public abstract static class Member {
@@ -38,6 +46,7 @@ public final class ChannelLine<T extends ChannelLine.Held> {
     }
 
     private final UnackedDeliveries<T> unacked;
+    private final Supplier<Collection<? extends Member>> members;
     private final BiPredicate<Long, T> isExtended;
 
     private long highestTag;
@@ -46,9 +55,16 @@ public final class ChannelLine<T extends ChannelLine.Held> {
     private long nextReportMillis = Long.MIN_VALUE;
     private boolean hasReportedBacklog;
 
-    /** @param isExtended tells whether the client has asked for more time for a delivery */
-    public ChannelLine(UnackedDeliveries<T> unacked, BiPredicate<Long, T> isExtended) {
+    /**
+     * @param members gives the channel's present consumers
+     * @param isExtended tells whether the client has asked for more time for a delivery
+     */
+    public ChannelLine(
+            UnackedDeliveries<T> unacked,
+            Supplier<Collection<? extends Member>> members,
+            BiPredicate<Long, T> isExtended) {
         this.unacked = unacked;
+        this.members = members;
         this.isExtended = isExtended;
     }
 
@@ -64,24 +80,25 @@ public final class ChannelLine<T extends ChannelLine.Held> {
         }
     }
 
-    /** Reports to the queues of these consumers, if that is due. */
-    public void onTick(Collection<? extends Member> consumers, long nowMillis) {
+    /** Reports to the consumers' queues, if that is due. To be called at each tick, and after each frame that settles deliveries. */
+    public void reportIfDue(long nowMillis) {
         if (nowMillis >= nextReportMillis) {
-            report(consumers, ChannelProgress.INTERVAL_MILLIS, nowMillis);
+            report(BACKLOG_MILLIS, nowMillis);
+            nextReportMillis = nowMillis + (hasReportedBacklog ? ChannelProgress.INTERVAL_MILLIS : BACKLOG_MILLIS / 2);
         }
     }
 
     /** Reports how far a client that leaves has come, so that the queues blame no delivery that it has not reached. */
-    public void onClose(Collection<? extends Member> consumers, long nowMillis) {
-        report(consumers, 0, nowMillis);
+    public void onClose(long nowMillis) {
+        report(0, nowMillis);
     }
 
     /** @param backlogMillis from this age of its current delivery on, the channel has a backlog */
-    private void report(Collection<? extends Member> consumers, long backlogMillis, long nowMillis) {
+    private void report(long backlogMillis, long nowMillis) {
+        Collection<? extends Member> consumers = members.get();
         if (!hasReportedBacklog && (consumers.size() < 2 || unacked.size() == 0)) {
             return;
         }
-        nextReportMillis = nowMillis + ChannelProgress.INTERVAL_MILLIS;
         Map<Member, Turn> turns = new HashMap<>();
         long currentTag = unacked.findTag(MAX_PASSED + 1, (tag, held) -> {
             noteReached(tag, held, turns);

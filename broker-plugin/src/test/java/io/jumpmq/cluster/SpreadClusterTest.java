@@ -79,8 +79,12 @@ class SpreadClusterTest extends ReplicationScenario {
         }
 
         void work() {
+            work(2);
+        }
+
+        void work(int jobs) {
             peer.listen();
-            for (int i = 0; i < 2 && isWorking && !held.isEmpty(); i++) {
+            for (int i = 0; i < jobs && isWorking && !held.isEmpty(); i++) {
                 Held done = held.remove();
                 assertThat(done.number).isGreaterThan(lastDone.getOrDefault(done.queue, -1));
                 lastDone.put(done.queue, done.number);
@@ -116,6 +120,14 @@ class SpreadClusterTest extends ReplicationScenario {
             cluster.run(100);
             publisher.listen();
             workers.forEach(Worker::work);
+        }
+    }
+
+    /** Each worker needs this time for a job. Nothing is published meanwhile. */
+    private void runJobs(int count, long jobMillis) {
+        for (int job = 0; job < count; job++) {
+            cluster.run(jobMillis);
+            workers.forEach(worker -> worker.work(1));
         }
     }
 
@@ -225,5 +237,21 @@ class SpreadClusterTest extends ReplicationScenario {
         }
         run(10);
         assertThat(lastServed.subList(0, 3)).containsExactlyInAnyOrderElementsOf(workers);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 450, 800, 1_500})
+    void theFirstWorkerHandsItsQueuesOverAsSoonAsItHasWorkedThroughItsLine(int jobMillis) throws IOException {
+        start("classic");
+        spread(true);
+        run(30);
+        prefetch = 2;
+        new Worker(0, false);
+        runJobs(1, jobMillis);
+        IntStream.range(1, QUEUES.size()).forEach(i -> new Worker(i % 3, false));
+
+        runJobs(QUEUES.size() * prefetch + 3, jobMillis);
+
+        assertThat(shares()).containsOnly(1);
     }
 }

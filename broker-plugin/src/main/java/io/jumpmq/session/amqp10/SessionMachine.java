@@ -65,7 +65,8 @@ final class SessionMachine {
     private final UnackedDeliveries<Unsettled> unsettled = new UnackedDeliveries<>();
 
     private final ChannelLine<Unsettled> line =
-            new ChannelLine<>(unsettled, (tag, one) -> one.consumer().isExtended(one));
+            new ChannelLine<>(unsettled, () -> links(ConsumingLink.class), (tag, one) -> one.consumer()
+                    .isExtended(one));
 
     private final Returns returns = new Returns();
     private final ImplicitDeclarations declarations;
@@ -332,7 +333,7 @@ final class SessionMachine {
 
     void onTick(long nowMillis) {
         List.copyOf(links).forEach(link -> guard(link, () -> link.onTick(nowMillis)));
-        line.onTick(links(ConsumingLink.class), nowMillis);
+        line.reportIfDue(nowMillis);
     }
 
     /**
@@ -431,6 +432,7 @@ final class SessionMachine {
     /** Sends the batched settlements to their queues. Called after each frame. */
     void settled() {
         returns.send(loop());
+        line.reportIfDue(loop().nowMillis());
     }
 
     // Closing.
@@ -453,7 +455,7 @@ final class SessionMachine {
         open = false;
         connection.ended();
         connection.context().broker().counters().channels(loop()).channelClosed();
-        line.onClose(links(ConsumingLink.class), loop().nowMillis());
+        line.onClose(loop().nowMillis());
         List<LinkMachine> left = List.copyOf(links);
         links.clear();
         connection.objects().add(ObjectKind.LINK, -left.size());

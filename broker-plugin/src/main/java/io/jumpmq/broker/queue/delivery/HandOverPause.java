@@ -104,12 +104,18 @@ final class HandOverPause {
         }
         long overdueMillis = predictedMillis == NEVER
                 ? NEVER
-                : waitingSinceMillis + 2 * predictedMillis + patience.inPauseMillis(stallMillis);
+                : waitingSinceMillis + 2 * predictedMillis + allowedMillis();
         return Math.min(stalledAtMillis(), overdueMillis);
     }
 
     private long stalledAtMillis() {
-        return stillSinceMillis + patience.inPauseMillis(stallMillis);
+        return stillSinceMillis + allowedMillis();
+    }
+
+    /** While the channel has a backlog, only its next report can tell whether the consumer's next delivery waits in the line. */
+    private long allowedMillis() {
+        boolean awaitsReport = consumer.channel().hasBacklog(stillSinceMillis);
+        return patience.inPauseMillis(stallMillis + (awaitsReport ? ChannelProgress.INTERVAL_MILLIS : 0));
     }
 
     private void backOff(long nowMillis) {
