@@ -100,6 +100,11 @@ final class RingClient implements SimulatedClient.Listener {
         peer.send(1, new Method.BasicGet(queue, false));
     }
 
+    /** Declares an exclusive queue, or else an auto-delete one. */
+    void declareShortLived(String queue, boolean isExclusive) {
+        peer.send(1, new Method.QueueDeclare(queue, false, false, isExclusive, !isExclusive, false, FieldTable.EMPTY));
+    }
+
     void delete(String queue) {
         peer.send(1, new Method.QueueDelete(queue, false, false, false));
     }

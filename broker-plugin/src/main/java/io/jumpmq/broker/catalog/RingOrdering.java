@@ -34,6 +34,14 @@ public record RingOrdering(boolean isRequested, OptionalLong explicitTimeoutMill
         return isRequested || queue.isElastic() || queue.hasSingleActiveConsumer();
     }
 
+    /**
+     * Whether a queue holds back the keys that it gains. An exclusive or auto-delete queue does so only if the ring asks for order,
+     * because its consumer could finish all that it gets and leave, and the waiting messages would be deleted unseen.
+     */
+    public boolean appliesTo(QueueRecord gaining) {
+        return isRequested || !(gaining.isExclusive() || gaining.autoDelete());
+    }
+
     /** How long a {@link RingWait} that can time out may make no progress; 0 for no limit. */
     public long timeoutMillis() {
         return explicitTimeoutMillis.orElse(DEFAULT_TIMEOUT_MILLIS);

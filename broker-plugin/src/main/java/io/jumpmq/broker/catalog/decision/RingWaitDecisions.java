@@ -9,6 +9,7 @@ import io.jumpmq.broker.catalog.ExchangeRecord;
 import io.jumpmq.broker.catalog.LostOrder.Cause;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingDraft;
+import io.jumpmq.broker.catalog.RingOrdering;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.RingWaits;
 import io.jumpmq.broker.catalog.VirtualHost;
@@ -205,9 +206,13 @@ final class RingWaitDecisions {
         if (!cluster.has(CatalogFeature.DEFAULT_ORDER)) {
             OldRingRefusals.requireOnlyQueuesJoin(vhost.requireExchange(exchange), change);
         }
+        RingOrdering ordering = vhost.requireExchange(exchange).ordering();
         Map<Losing, Set<Long>> moves = new TreeMap<>(Comparator.comparingLong(Losing::id));
         for (Movement.Flow<RingMember> flow : change.movement().flows()) {
             QueueRecord to = queueOf(flow.to());
+            if (to != null && ordering != null && !ordering.appliesTo(to)) {
+                continue;
+            }
             for (Losing from : previousOwners(exchange, flow.from())) {
                 if ((to == null || to.id() != from.id()) && !retiring.contains(from.id())) {
                     Set<Long> gaining = moves.computeIfAbsent(from, unused -> new TreeSet<>());
