@@ -203,6 +203,15 @@ class MinimalChangeTest {
     }
 
     @Test
+    void aPreviewDoesNotAdviseTheOptionIfAllWeightsAreMultiplied() throws Exception {
+        declare(Map.of(), 1, 1);
+
+        assertThat(succeed("preview x a=100 b=100"))
+                .contains("the new shares do not require it")
+                .doesNotContain("--minimal");
+    }
+
+    @Test
     void aScaledWeightMayNotExceedTheLimit() throws Exception {
         declare(Map.of(), 6_000, 6_000);
 

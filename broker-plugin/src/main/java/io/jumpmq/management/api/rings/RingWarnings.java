@@ -96,7 +96,11 @@ public final class RingWarnings<D> {
                         + remedy));
     }
 
+    /** Empty if no share changes. The user then wants other weights, which {@code --minimal} would scale back. */
     private String minimalOption() {
+        if (minimum(change) == 0) {
+            return "";
+        }
         Map<D, Integer> wanted = new LinkedHashMap<>();
         change.weights().forEach((destination, weight) -> wanted.put(destination, weight.after()));
         return ScaledWeights.of(change.before().weights(), wanted).fit() == ScaledWeights.Fit.FITS
