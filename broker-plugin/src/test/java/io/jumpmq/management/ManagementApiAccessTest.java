@@ -2,6 +2,7 @@ package io.jumpmq.management;
 
 import static io.jumpmq.conformance.TestedBroker.expected;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
@@ -42,6 +43,12 @@ class ManagementApiAccessTest extends ManagementApiScenario {
         monitor.get("users").expect(401);
         assertThat(monitor.get("vhosts").expect(200).json()).isNotEmpty();
         assertThat(plain.get("whoami").json().path("tags").get(0).asText()).isEqualTo("management");
+    }
+
+    @Test
+    void aUserLearnsTheProductWithoutTheOverview() {
+        assumeFalse(Api.isRabbitMq(), "only JumpMQ has these fields");
+        Api plain = api.as(user("management"), "secret");
         for (String field : List.of("product_name", "product_version")) {
             assertThat(plain.get("whoami").json().required(field))
                     .isEqualTo(plain.get("overview").json().get(field));
@@ -50,6 +57,7 @@ class ManagementApiAccessTest extends ManagementApiScenario {
 
     @Test
     void aUserLearnsItsOwnPermissions() {
+        assumeFalse(Api.isRabbitMq(), "only JumpMQ has this route");
         String user = user("management");
         api.put("permissions/%2f/" + user, "{\"configure\":\"^$\",\"write\":\"^mine\",\"read\":\".*\"}")
                 .expect(201);
