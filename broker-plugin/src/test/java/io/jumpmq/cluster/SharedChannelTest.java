@@ -99,7 +99,7 @@ class SharedChannelTest {
             worker.send(1, new Method.BasicConsume(queue, queue, false, false, false, false, FieldTable.EMPTY));
             cluster.await("a delivery of " + queue, 30_000, () -> {
                 worker.listen();
-                return held.containsValue(queue + 0);
+                return held.values().stream().anyMatch(body -> body.startsWith(queue));
             });
         }
     }
@@ -261,6 +261,45 @@ class SharedChannelTest {
         assertThat(QUEUES)
                 .filteredOn(queue -> leader(queue).ringStatus().hang().again() != null)
                 .containsExactly("a");
+    }
+
+    /** The worker exits before its channel's first periodic report. */
+    private void runWorker(SimulatedNode node, int prefetch, int jobs) {
+        startWorker(node, prefetch);
+        cluster.run(100);
+        worker.listen();
+        work(jobs, 0);
+        cluster.run(100);
+        worker.hangUp();
+        cluster.run(500);
+    }
+
+    private int stuckKeys(String queue) {
+        return leader(queue).keys().figures().stuckKeys();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, classic", "3, quorum"})
+    void workersThatExitListNoKeyOfTheQueuesThatTheyHaveNotReached(int nodes, String type) throws IOException {
+        declare(nodes, type, 7);
+
+        for (int i = 0; i < 3; i++) {
+            runWorker(cluster.nodes().get(nodes - 1).broker(), 7, 1);
+        }
+
+        assertThat(QUEUES).allSatisfy(queue -> assertThat(stuckKeys(queue)).isZero());
+    }
+
+    @Test
+    void aMessageThatEndsEachWorkerIsListedAtItsThirdWorker() throws IOException {
+        declare(1, "classic", 7);
+
+        for (int i = 0; i < 3; i++) {
+            assertThat(stuckKeys("a")).isZero();
+            runWorker(home.broker(), 1, 0);
+        }
+
+        assertThat(QUEUES).filteredOn(queue -> stuckKeys(queue) > 0).containsExactly("a");
     }
 
     @Test
