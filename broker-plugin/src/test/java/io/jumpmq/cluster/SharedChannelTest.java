@@ -291,6 +291,17 @@ class SharedChannelTest {
     }
 
     @Test
+    void aWorkerThatExitsBetweenTwoQueuesListsNoKeyThatEarlierWorkersHaveNotReached() throws IOException {
+        declare(1, "classic", 7);
+        runWorker(home.broker(), 7, 1);
+        runWorker(home.broker(), 7, 1);
+
+        runWorker(home.broker(), 7, 5);
+
+        assertThat(QUEUES).allSatisfy(queue -> assertThat(stuckKeys(queue)).isZero());
+    }
+
+    @Test
     void aMessageThatEndsEachWorkerIsListedAtItsThirdWorker() throws IOException {
         declare(1, "classic", 7);
 

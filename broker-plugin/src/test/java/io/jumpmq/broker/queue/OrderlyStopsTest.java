@@ -168,4 +168,18 @@ class OrderlyStopsTest {
             assertQuiet();
         }
     }
+
+    @Test
+    void onlyTheWorkersThatHaveReachedAMessageCountTowardsItsListing() {
+        for (int i = 0; i < 3; i++) {
+            assertQuiet();
+            test.consume("busy" + i, 1);
+            test.consumer("busy" + i).noteProgress(new ChannelProgress(ChannelProgress.Turn.ALL_WAIT, 1), test.now);
+            exit("busy" + i);
+            test.consume("c" + i, 1);
+            exit("c" + i);
+        }
+
+        assertThat(test.stuckKeys()).containsExactly("m0");
+    }
 }

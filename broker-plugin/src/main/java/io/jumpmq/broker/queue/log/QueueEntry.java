@@ -20,6 +20,14 @@ public class QueueEntry {
 
     private static final DeathReason[] DEATHS = DeathReason.values();
 
+    // The bits of the flags.
+    private static final int LOGGED = 1;
+    private static final int PERSISTENT = 1 << 1;
+    private static final int HEADERS_COUNTED = 1 << 2;
+    private static final int ANNOTATED = 1 << 3;
+    private static final int RELAYED = 1 << 4;
+    private static final int FETCHED = 1 << 5;
+
     private Message message;
     private final long position;
     private long expiresAtMillis;
@@ -29,15 +37,12 @@ public class QueueEntry {
     private int acquiredCount;
 
     private int deliveryCount;
-    private boolean logged;
-    private boolean persistent;
-    private boolean headersCounted;
 
-    /** Whether its header has changed since it was enqueued. */
-    private boolean annotated;
+    /** See {@link #unreachedCount()}. */
+    private byte unreachedCount;
 
-    private boolean relayed;
-    private boolean fetched;
+    /** A field for each flag would make the entry larger. */
+    private byte flags;
 
     /** The ordinal of {@link #death()}, or -1. A reference would make the entry larger. */
     private byte death = -1;
@@ -64,14 +69,18 @@ public class QueueEntry {
     public void takeOver(QueueEntry other) {
         acquiredCount = other.acquiredCount;
         deliveryCount = other.deliveryCount;
-        logged = other.logged;
-        persistent = other.persistent;
-        headersCounted = other.headersCounted;
-        annotated = other.annotated;
-        relayed = other.relayed;
-        fetched = other.fetched;
+        unreachedCount = other.unreachedCount;
+        flags = other.flags;
         consumer = other.consumer;
         confirm = other.confirm;
+    }
+
+    private boolean has(int flag) {
+        return (flags & flag) != 0;
+    }
+
+    private void set(int flag, boolean isSet) {
+        flags = (byte) (isSet ? flags | flag : flags & ~flag);
     }
 
     /** The stamp of its publish; null unless its origin may resend that publish. */
@@ -97,7 +106,7 @@ public class QueueEntry {
                 deliveryCount,
                 death(),
                 isPersistent,
-                annotated,
+                annotated(),
                 stamp(),
                 storedBucket());
     }
@@ -128,7 +137,7 @@ public class QueueEntry {
     /** Replaces the message's header. */
     public void annotate(MessageHeader header) {
         message = message.with(header);
-        annotated = true;
+        set(ANNOTATED, true);
     }
 
     /**
@@ -217,6 +226,15 @@ public class QueueEntry {
         acquiredCount = Math.max(0, acquiredCount) + 1;
     }
 
+    /** How many of its returns came from clients that had not reached it. This is not stored, and stops rising at 127. */
+    public int unreachedCount() {
+        return unreachedCount;
+    }
+
+    public void countUnreached() {
+        unreachedCount = (byte) Math.min(Byte.MAX_VALUE, unreachedCount + 1);
+    }
+
     public void countFailure() {
         deliveryCount++;
     }
@@ -238,7 +256,7 @@ public class QueueEntry {
     /** Occupies a prefetch slot of the consumer. A fetched message has no consumer. */
     public void attach(@Nullable QueueConsumer holder) {
         consumer = holder;
-        fetched = holder == null;
+        set(FETCHED, holder == null);
         if (holder != null) {
             holder.occupySlot();
         }
@@ -246,7 +264,7 @@ public class QueueEntry {
 
     /** Whether its latest delivery went to no consumer. Unlike {@link #consumer}, this outlasts {@link #detach}. */
     public boolean fetched() {
-        return fetched;
+        return has(FETCHED);
     }
 
     /** Frees its prefetch slot, and returns the consumer that had it. */
@@ -261,58 +279,59 @@ public class QueueEntry {
 
     /** Whether the log has it, or is about to write it. */
     public boolean logged() {
-        return logged;
+        return has(LOGGED);
     }
 
     public void markLogged() {
-        logged = true;
+        set(LOGGED, true);
     }
 
     public void markDeleted() {
-        logged = false;
+        set(LOGGED, false);
     }
 
     /** Copies the state that the log has stored for this entry, after it was loaded. */
     public void markLoaded(LogListener.Stored stored, boolean isPersistent) {
-        annotated = stored.annotated();
-        logged = true;
-        persistent = isPersistent;
+        set(ANNOTATED, stored.annotated());
+        set(LOGGED, true);
+        set(PERSISTENT, isPersistent);
         acquiredCount = stored.deliveryCount();
         deliveryCount = stored.deliveryCount();
         setDeath(stored.death());
     }
 
+    /** Whether its header has changed since it was enqueued. */
     public boolean annotated() {
-        return annotated;
+        return has(ANNOTATED);
     }
 
     /**
      * Whether another queue keeps the message, and this one only delivers it. It never enters the backlog or the log.
      */
     public boolean relayed() {
-        return relayed;
+        return has(RELAYED);
     }
 
     public void markRelayed() {
-        relayed = true;
+        set(RELAYED, true);
     }
 
     /** Whether its queue counts it as a persistent message. */
     public boolean persistent() {
-        return persistent;
+        return has(PERSISTENT);
     }
 
     public void markPersistentCounted(boolean counted) {
-        persistent = counted;
+        set(PERSISTENT, counted);
     }
 
     /** Whether its queue counts the memory of its headers. */
     public boolean headersCounted() {
-        return headersCounted;
+        return has(HEADERS_COUNTED);
     }
 
     public void markHeadersCounted(boolean counted) {
-        headersCounted = counted;
+        set(HEADERS_COUNTED, counted);
     }
 
     /**

@@ -40,7 +40,7 @@ final class OrderlyStops {
     }
 
     private static boolean mayBeHealthy(QueueEntry entry, Requeue requeue) {
-        return requeue.followsFinishedWork() || entry.acquiredCount() < RETURNS_PER_STOP;
+        return requeue.followsFinishedWork() || entry.acquiredCount() - entry.unreachedCount() < RETURNS_PER_STOP;
     }
 
     /**
@@ -49,10 +49,14 @@ final class OrderlyStops {
      * a worker exits just as it has taken over the queue.
      */
     static boolean isLeftInBuffer(QueueEntry entry, Requeue requeue, long nowMillis) {
+        return isUnreached(requeue, nowMillis)
+                || (requeue.consumer() != null && requeue.how().isDeparture() && mayBeHealthy(entry, requeue));
+    }
+
+    /** Whether a client has left before it reached this delivery. Such a return is no evidence against the message, now or later. */
+    static boolean isUnreached(Requeue requeue, long nowMillis) {
         QueueConsumer consumer = requeue.consumer();
-        return consumer != null
-                && requeue.how().isDeparture()
-                && (mayBeHealthy(entry, requeue) || consumer.channel().hasReachedNone(nowMillis));
+        return consumer != null && requeue.how().isDeparture() && consumer.channel().hasReachedNone(nowMillis);
     }
 
     private static boolean isByClient(Requeue requeue) {
