@@ -208,6 +208,29 @@ class RingQueueRowsTest extends SimulatedRing {
         assertThat(rows("b")).containsExactly("ring_wait info");
     }
 
+    /** The queue leaves before its hang is listed, or afterwards. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 60})
+    void aHangIsListedUntilItEndsAlthoughTheQueueHasLeftItsRing(int secondsOnRing) throws IOException {
+        boot();
+        command(RingCatalogCommands.declareExchange(node, RING, "x-consistent-hash"));
+        QUEUES.forEach(queue -> command(RingCatalogCommands.declareQueue(node, queue, Map.of())));
+        moveTo("a");
+        RingClient hung = consume("a");
+        consume("b");
+        publish(3);
+        review(secondsOnRing);
+        moveTo("b");
+
+        review(60);
+        assertThat(node.vhost().ringWaits().all()).as("the wait has timed out").isEmpty();
+        assertThat(rows("a")).containsExactly("hanging critical");
+
+        hung.ack();
+        review(4);
+        assertThat(rows("a")).as("no weight can help its backlog").isEmpty();
+    }
+
     @ParameterizedTest
     @MethodSource("kinds")
     void waitingMessagesAreOnlyInformationWhileTheOldQueueMakesProgress(Map<String, Object> kind) throws IOException {

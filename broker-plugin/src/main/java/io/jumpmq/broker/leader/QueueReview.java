@@ -16,7 +16,7 @@ final class QueueReview {
         boolean isUnserved = core.ready() > 0 && core.figures().consumers() == 0;
         boolean hasConsumersToReview =
                 queue.isElastic() || core.unacknowledged() > 0 || isUnserved || core.oldestExchange() != null;
-        // A plain queue is measured while it is on a ring and has messages, and once more afterwards.
+        // A plain queue is measured while it has a ring's messages, and once more afterwards.
         boolean wasMeasured = core.statistics().isMeasuredOnRing();
         boolean hasMessages = core.ready() > 0 || core.unacknowledged() > 0;
         FeedingRing ring = !queue.isElastic() && (hasMessages || wasMeasured) ? rings.ringOf(queue) : null;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the hangs of a plain queue, which keeps no delivery times. Each review is one {@link DeliveryScan}. Every queue learns from
- * it the age of its <i>head</i>, the oldest unacknowledged message, which operators can list. Only on a ring does a hang count as
- * a problem, because other queues promise no order of keys. There the same scan also feeds a {@link RingQueueMeter}.
+ * it the age of its <i>head</i>, the oldest unacknowledged message, which operators can list. Only a hang on a ring's message
+ * counts as a problem, because other queues promise no order of keys. For those the same scan also feeds a {@link RingQueueMeter}.
  */
 final class PlainHangs implements HangDetector {
     private final Backlog ready;
@@ -29,7 +29,7 @@ final class PlainHangs implements HangDetector {
     private volatile QueueSettings settings;
     private volatile boolean isOnRing;
 
-    /** Null unless the queue is on a ring, and has messages or has lately completed a long job. */
+    /** Null unless the queue has been on a ring, and the meter {@linkplain RingQueueMeter#isNeededAfter is still needed}. */
     private volatile @Nullable RingQueueMeter meter;
 
     /** Null between two reviews. */
@@ -80,17 +80,22 @@ final class PlainHangs implements HangDetector {
     /** @param ring null if the queue is on none */
     void reviewOnRing(QueueParts parts, @Nullable FeedingRing ring, long nowMillis) {
         isOnRing = ring != null;
-        if (ring != null && ready instanceof PriorityBacklog plain) {
-            RingQueueMeter current = meter;
-            if (current == null || scan == null) {
-                current = current == null ? new RingQueueMeter(parts, plain, ring, settings, nowMillis) : current;
-                meter = current;
-                scan = current.begin(ring, settings, nowMillis);
-                advance(nowMillis);
+        RingQueueMeter current = meter;
+        if (current == null) {
+            if (ring != null && ready instanceof PriorityBacklog plain) {
+                measure(new RingQueueMeter(parts, plain, ring, settings, nowMillis), ring, nowMillis);
             }
-        } else {
+        } else if (ring == null && !current.hasMessages()) {
             meter = null;
+        } else if (scan == null) {
+            measure(current, ring, nowMillis);
         }
+    }
+
+    private void measure(RingQueueMeter measuring, @Nullable FeedingRing ring, long nowMillis) {
+        meter = measuring;
+        scan = measuring.begin(ring, settings, nowMillis);
+        advance(nowMillis);
     }
 
     /** Whether a review has begun, and needs further calls of {@link #advance}. */
@@ -114,7 +119,7 @@ final class PlainHangs implements HangDetector {
         RingQueueMeter measuring = meter;
         if (measuring != null) {
             measuring.end(current, nowMillis);
-            meter = measuring.hasMessages() || measuring.remembersLongJob(nowMillis) ? measuring : null;
+            meter = measuring.isNeededAfter(current, nowMillis) ? measuring : null;
         }
     }
 

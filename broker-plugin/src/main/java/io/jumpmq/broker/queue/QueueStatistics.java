@@ -238,7 +238,7 @@ public final class QueueStatistics {
         return hangs instanceof PlainHangs plain ? plain.meter() : null;
     }
 
-    /** Whether the last review found messages in a plain queue on a ring. Any thread may call it. */
+    /** Whether the last review found a ring's messages in a plain queue. Any thread may call it. */
     public boolean isMeasuredOnRing() {
         RingQueueMeter meter = meter();
         return meter != null && meter.hasMessages();

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Measures the {@link RingQueueStatus} of a plain queue. It learns the ages of messages from the queue's next position at each
  * review, so the path of a message does nothing for it. A review is one {@link DeliveryScan}, after which it reads a
- * limited number of ready messages. The rules are in {@code docs/internals/verdicts.md}.
+ * limited number of ready messages. After the queue has left its ring, it only finds hangs. The rules are in {@code docs/internals/verdicts.md}.
  */
 final class RingQueueMeter {
     /** A message from before this leader's start has an unknown age, and is late once consumers have had this long to return. */
@@ -42,6 +42,8 @@ final class RingQueueMeter {
     private static final int SAMPLE = 200;
 
     private static final int MIN_HOT_MESSAGES = 20;
+
+    private static final long ON_RING = Long.MAX_VALUE;
 
     private final QueueParts parts;
     private final PriorityBacklog ready;
@@ -66,6 +68,9 @@ final class RingQueueMeter {
     private FeedingRing ring;
     private QueueSettings settings;
 
+    /** The queue's next position at its first review off the ring; {@link #ON_RING} while it is on one. */
+    private long leftAtPosition = ON_RING;
+
     private volatile boolean hasMessages = true;
     private volatile long readySinceMillis = QueueEntry.NEVER;
     private volatile Hangs hangs = Hangs.NONE;
@@ -81,9 +86,18 @@ final class RingQueueMeter {
         arrivals.start(nowMillis);
     }
 
-    /** Begins a review. One is needed every few seconds while the queue has messages, and once afterwards. */
-    DeliveryScan begin(FeedingRing currentRing, QueueSettings currentSettings, long nowMillis) {
-        ring = currentRing;
+    /**
+     * Begins a review. One is needed every few seconds while the queue has messages, and once afterwards.
+     *
+     * @param currentRing null if the queue has left its ring
+     */
+    DeliveryScan begin(@Nullable FeedingRing currentRing, QueueSettings currentSettings, long nowMillis) {
+        if (currentRing == null) {
+            leftAtPosition = Math.min(leftAtPosition, parts.storage().nextPosition());
+        } else {
+            ring = currentRing;
+            leftAtPosition = ON_RING;
+        }
         settings = currentSettings;
         if (datedPosition != parts.storage().nextPosition()) {
             arrivals.note(datedPosition, nowMillis);
@@ -104,9 +118,7 @@ final class RingQueueMeter {
                 && crowdedSinceMillis <= nowMillis - LATE_MILLIS
                 && channelMovedMillis <= nowMillis - LATE_MILLIS;
         RingQueueStatus.Hang hang = jobs.longestHang(scan.head(), standsStill, nowMillis);
-        LateMessage late = lateReady(nowMillis);
-        // A consumer that passes its job may hold further messages on purpose too.
-        late = late == null && (hang == null || !hang.isPassed()) ? lateBuffered(scan, nowMillis) : late;
+        LateMessage late = leftAtPosition == ON_RING ? late(scan, hang, nowMillis) : null;
         long first = ready.firstUnparkedPosition();
         readySinceMillis = first == Long.MAX_VALUE
                 ? QueueEntry.NEVER
@@ -123,6 +135,12 @@ final class RingQueueMeter {
                         finishesNone,
                         standsStill,
                         sharedPrefetch(scan, nowMillis));
+    }
+
+    private @Nullable LateMessage late(DeliveryScan scan, RingQueueStatus.@Nullable Hang hang, long nowMillis) {
+        LateMessage late = lateReady(nowMillis);
+        // A consumer that passes its job may hold further messages on purpose too.
+        return late == null && (hang == null || !hang.isPassed()) ? lateBuffered(scan, nowMillis) : late;
     }
 
     private void noteTurns(DeliveryScan scan, long nowMillis) {
@@ -166,9 +184,16 @@ final class RingQueueMeter {
         return hasMessages;
     }
 
-    /** Whether it knows something that still matters once the queue is empty. */
-    boolean remembersLongJob(long nowMillis) {
-        return jobs.remembersLongJob(nowMillis);
+    /**
+     * Whether it must outlast the review that has just ended. On a ring, a long job still matters once the queue is empty. Off
+     * the ring, only the deliveries of messages from before matter.
+     */
+    boolean isNeededAfter(DeliveryScan scan, long nowMillis) {
+        if (leftAtPosition == ON_RING) {
+            return hasMessages || jobs.remembersLongJob(nowMillis);
+        }
+        DeliveryScan.Held head = scan.head();
+        return head != null && head.entry().position() < leftAtPosition;
     }
 
     private void sample(long nowMillis) {

@@ -447,7 +447,7 @@ class RingQueueMeterTest {
     }
 
     @Test
-    void theMeasurementEndsWhenTheQueueIsEmptyOrLeavesItsRing() {
+    void theMeasurementEndsWhenTheQueueIsEmptyOrHasSettledTheMessagesOfItsFormerRing() {
         q.consume("c", 1);
         q.publish("a");
         after(0);
@@ -458,7 +458,13 @@ class RingQueueMeterTest {
         q.publish("b");
         assertThat(hangAfter(60)).isNotNull();
         q.queue.reviewOnRing(null, q.now);
+        assertThat(q.queue.statistics().ringStatus()).isNotNull();
 
+        q.publish("direct");
+        q.ack("b");
+        q.queue.reviewOnRing(null, q.now);
+
+        assertThat(q.queue.statistics().isMeasuredOnRing()).isFalse();
         assertThat(q.queue.statistics().ringStatus()).isNull();
         assertThat(q.queue.keys().figures().stuckKeys()).isZero();
     }

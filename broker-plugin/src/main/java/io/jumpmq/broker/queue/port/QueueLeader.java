@@ -92,7 +92,7 @@ public interface QueueLeader extends LeaderPort, LogListener {
      */
     boolean waitsAsExpected();
 
-    /** Null unless this is a plain queue on a ring, and something troubles it. Any thread may call it. */
+    /** Null unless this is a plain queue with a ring's messages, and something troubles it. Any thread may call it. */
     @Nullable RingQueueStatus ringStatus();
 
     /** Null unless messages wait for a cancelled single active consumer that has settled nothing for too long. Any thread may call it. */
