@@ -20,14 +20,17 @@ final class StatusWarnings {
 
     /** One warning for each way in which destinations are impaired, the most serious first. */
     static Stream<Warning> ofDestinations(List<Destination> all) {
+        Predicate<DestinationState> isDown = hasState(RingReachability.DOWN);
+        boolean canMoveKeys = all.stream().anyMatch(one -> one.weight() > 0 && !isDown.test(one.state()));
         return Stream.of(
                         of(
                                 all,
                                 "keys_down",
-                                hasState(RingReachability.DOWN),
+                                isDown,
                                 down -> share(down) + " of all keys go to destinations that are down: " + listed(down)
                                         + ". Their messages are nacked, or dropped if published without confirms. Start"
-                                        + " the nodes, or set these weights to 0 to send the keys elsewhere"),
+                                        + " the nodes"
+                                        + (canMoveKeys ? ", or set these weights to 0 to send the keys elsewhere" : "")),
                         of(
                                 all,
                                 "down_behind_exchange",
