@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -87,18 +86,22 @@ public final class ClosingPreviews {
     private List<Loss> losses(Call call) {
         Map<QueueRecord, Long> counts = uses.apply(call).stream()
                 .flatMap(part -> Listing.maps(part.document()).stream())
-                .flatMap(use -> Stream.ofNullable(call.broker().catalog().vhost(String.valueOf(use.get("vhost"))))
-                        .flatMap(vhost -> Stream.ofNullable(vhost.queue(String.valueOf(use.get("name"))))))
+                .flatMap(use -> queueNamedIn(use, call))
                 .collect(Collectors.groupingBy(queue -> queue, Collectors.counting()));
-        List<QueueRecord> used = List.copyOf(counts.keySet());
-        List<Map<String, @Nullable Object>> documents =
-                queues.of(call.withoutQuery().withoutBody(), used, CONTENTS);
-        return IntStream.range(0, used.size())
-                .filter(i -> used.get(i).owner() != null
-                        || counts.getOrDefault(used.get(i), 0L) >= Listing.number(documents.get(i), "consumers"))
-                .mapToObj(i -> new Loss(used.get(i).name(), Listing.number(documents.get(i), "messages")))
+        return queues.inBatches(call.withoutQuery().withoutBody(), List.copyOf(counts.keySet()), CONTENTS)
+                .flatMap(document -> queueNamedIn(document, call)
+                        .filter(counts::containsKey)
+                        .filter(queue -> queue.owner() != null
+                                || counts.getOrDefault(queue, 0L) >= Listing.number(document, "consumers"))
+                        .map(queue -> new Loss(queue.name(), Listing.number(document, "messages"))))
                 .filter(loss -> loss.messages > 0)
                 .sorted(Comparator.comparingLong(Loss::messages).reversed().thenComparing(Loss::queue))
                 .toList();
+    }
+
+    /** Empty if that queue is gone. */
+    private static Stream<QueueRecord> queueNamedIn(Map<String, @Nullable Object> document, Call call) {
+        return Stream.ofNullable(call.broker().catalog().vhost(String.valueOf(document.get("vhost"))))
+                .flatMap(vhost -> Stream.ofNullable(vhost.queue(String.valueOf(document.get("name")))));
     }
 }
