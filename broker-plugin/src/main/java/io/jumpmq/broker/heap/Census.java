@@ -32,6 +32,41 @@ public final class Census {
      */
     public record Group(ObjectKind kind, String vhost, String user, long count, String example) {}
 
+    /** Counts queues by their leaders, as one node sees them. */
+    private static final class Leaders {
+        private final NodeId self;
+
+        /**
+         * For each other node, the queues that this node may have to take over from it. That can be all that this node
+         * follows, because the other followers may lead more queues already, or be out of sync.
+         */
+        private final Map<NodeId, Long> followed = new HashMap<>();
+
+        private long ledInFirstEpoch;
+
+        Leaders(NodeId self) {
+            this.self = self;
+        }
+
+        /** Counts a virtual host's queues, and returns how many of them other nodes lead. */
+        long count(VirtualHost vhost) {
+            long ledElsewhere = 0;
+            for (QueueRecord queue : vhost.queues()) {
+                NodeId leader = queue.leaderNode().node();
+                ReplicaSet replicas = queue.replicas();
+                if (!leader.equals(self)) {
+                    ledElsewhere++;
+                    if (replicas != null && replicas.replicaOn(self) != null) {
+                        followed.merge(leader, 1L, Long::sum);
+                    }
+                } else if (replicas != null && replicas.epoch() == 1) {
+                    ledInFirstEpoch++;
+                }
+            }
+            return ledElsewhere;
+        }
+    }
+
     private long typicalBytes;
     private long failoverBytes;
     private @Nullable Group largest;
@@ -40,14 +75,14 @@ public final class Census {
     private long secondBytes;
 
     Census(Catalog catalog, NodeId self, Iterable<UserObjects> users) {
-        Map<NodeId, Long> followed = new HashMap<>();
+        Leaders leaders = new Leaders(self);
         for (VirtualHost vhost : catalog.vhosts()) {
             long itsBindings = 0;
             for (ExchangeRecord exchange : vhost.exchanges()) {
                 itsBindings += exchange.bindings.size();
             }
             int itsQueues = vhost.queues().size();
-            long ledElsewhere = catalog.cluster().founded() == null ? 0 : countLedElsewhere(vhost, self, followed);
+            long ledElsewhere = catalog.cluster().founded() == null ? 0 : leaders.count(vhost);
             add(
                     new Group(ObjectKind.QUEUE, vhost.name(), "", itsQueues, ""),
                     itsQueues * queueBytes(catalog) - ledElsewhere * LEADER_BYTES);
@@ -64,22 +99,12 @@ public final class Census {
                 add(kind, user.vhost(), user.name(), user.count(kind));
             }
         }
-        followed.keySet().removeIf(leader -> !hasQuorumWithout(leader, catalog.cluster()));
+        leaders.followed.keySet().removeIf(leader -> !hasQuorumWithout(leader, catalog.cluster()));
         failoverBytes =
-                LEADER_BYTES * followed.values().stream().max(Long::compare).orElse(0L);
+                LEADER_BYTES * leaders.followed.values().stream().max(Long::compare).orElse(0L);
         if (hasQuorumWithout(self, catalog.cluster())) {
-            failoverBytes += RESTART_BYTES * countLedInFirstEpoch(catalog, self);
+            failoverBytes += RESTART_BYTES * leaders.ledInFirstEpoch;
         }
-    }
-
-    private static long countLedInFirstEpoch(Catalog catalog, NodeId self) {
-        return catalog.vhosts().stream()
-                .flatMap(vhost -> vhost.queues().stream())
-                .map(QueueRecord::replicas)
-                .filter(replicas -> replicas != null
-                        && replicas.epoch() == 1
-                        && replicas.leader().node().equals(self))
-                .count();
     }
 
     /** The typical size of a queue on its leader's node. A follower takes and reserves as much. */
@@ -94,25 +119,6 @@ public final class Census {
                 .filter(node -> !node.equals(failed) && cluster.availability().isUp(node))
                 .count();
         return remaining > cluster.size() / 2;
-    }
-
-    /**
-     * Also counts, for each other node, the queues that this node may have to take over from it. That can be all that this node
-     * follows, because the other followers may lead more queues already, or be out of sync.
-     */
-    private static long countLedElsewhere(VirtualHost vhost, NodeId self, Map<NodeId, Long> followed) {
-        long count = 0;
-        for (QueueRecord queue : vhost.queues()) {
-            NodeId leader = queue.leaderNode().node();
-            if (!leader.equals(self)) {
-                count++;
-                ReplicaSet replicas = queue.replicas();
-                if (replicas != null && replicas.replicaOn(self) != null) {
-                    followed.merge(leader, 1L, Long::sum);
-                }
-            }
-        }
-        return count;
     }
 
     private void add(ObjectKind kind, String vhost, String user, long count) {
