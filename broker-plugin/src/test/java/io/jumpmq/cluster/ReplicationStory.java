@@ -119,12 +119,12 @@ final class ReplicationStory extends Story {
         return random.nextInt(times) == 0;
     }
 
-    /** Chooses a node's transfer limits, mostly so small that a backlog takes several reads, windows and segments. */
+    /** Chooses a node's transfer limits, mostly so small that a backlog takes several reads, windows and segments, and that queues wait for their comparison. */
     private void chooseLimits(ClusteredNode node) {
         TransferLimits limits = oneIn(5)
                 ? TransferLimits.DEFAULT
                 : new TransferLimits(
-                        powerOfTwo(0, 3), powerOfTwo(6, 16), powerOfTwo(6, 16), powerOfTwo(11, 17), powerOfTwo(10, 16));
+                        powerOfTwo(0, 3), powerOfTwo(6, 16), powerOfTwo(6, 16), powerOfTwo(11, 17), powerOfTwo(10, 16), 1);
         int segmentBytes = powerOfTwo(13, 16);
         cluster.trace(node.name() + " has " + limits + " and segments of " + segmentBytes);
         node.limits(limits, segmentBytes);

@@ -11,7 +11,9 @@ package io.jumpmq.broker.runtime;
  *     publishers pause at half this limit. Otherwise the leader stops sending it new messages at the limit, and it
  *     catches up later
  * @param publishBytes the credit window for one loop's publishes to a queue in a cluster
+ * @param comparisons for how many queues of a lane the leader compares the follower's messages with its own at once
  */
-public record TransferLimits(int readMessages, int readBytes, int catchUpBytes, int laneBytes, int publishBytes) {
-    public static final TransferLimits DEFAULT = new TransferLimits(1_024, 256 << 10, 1 << 20, 16 << 20, 4 << 20);
+public record TransferLimits(
+        int readMessages, int readBytes, int catchUpBytes, int laneBytes, int publishBytes, int comparisons) {
+    public static final TransferLimits DEFAULT = new TransferLimits(1_024, 256 << 10, 1 << 20, 16 << 20, 4 << 20, 128);
 }

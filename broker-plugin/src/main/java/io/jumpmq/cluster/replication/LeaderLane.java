@@ -12,7 +12,6 @@ import io.jumpmq.cluster.link.MessageReader;
 import io.jumpmq.cluster.link.MessageWriter;
 import io.jumpmq.cluster.link.Wire;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -111,7 +110,7 @@ final class LeaderLane implements LaneHandler {
         this.node = node;
         this.there = there;
         this.catchUp = new CatchUpQueue(shared, this);
-        this.comparisons = new Comparisons(shared.loop, sessions::get);
+        this.comparisons = new Comparisons(shared.loop, shared.limits.comparisons(), sessions::get);
     }
 
     void add(FollowerSession follower) {
@@ -350,12 +349,8 @@ final class LeaderLane implements LaneHandler {
                 case PONG -> {}
                 case HAVE -> onFlushed(in.readLong());
                 case FULL -> onFull(in.readBoolean());
-                case INVENTORY, INVENTORY_WITH_CHECKSUMS -> {
-                    boolean hasChecksums = type == Protocol.Response.INVENTORY_WITH_CHECKSUMS;
-                    int start = in.readerIndex();
-                    Protocol.readInventory(in, hasChecksums); // Only reading it finds its end.
-                    comparisons.add(session, ByteBufUtil.getBytes(in, start, in.readerIndex() - start), hasChecksums);
-                }
+                case INVENTORY, INVENTORY_WITH_CHECKSUMS ->
+                    comparisons.receive(session, in, type == Protocol.Response.INVENTORY_WITH_CHECKSUMS);
                 case ADOPTED -> {
                     long version = in.readLong();
                     if (follower != null) {

@@ -44,7 +44,7 @@ class OriginFailoverTest {
             test.node.loops(),
             test.node.broker().memory(),
             new DropCounters(),
-            new TransferLimits(1, 1, 1, 1, 10_000));
+            new TransferLimits(1, 1, 1, 1, 10_000, 1));
     private final FailoverQueue port = new FailoverQueue(queue, route(), origins);
     private final List<String> answers = new ArrayList<>();
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 
 /** The base of tests that pass replica sets to three replicas. At first all are in sync, and {@link #a} leads. */
 abstract class ThreeReplicas {
-    static final TransferLimits LIMITS = new TransferLimits(2, 1 << 16, 1, 1 << 14, 1 << 16);
+    static final TransferLimits LIMITS = new TransferLimits(2, 1 << 16, 1, 1 << 14, 1 << 16, 128);
 
     private final Simulation simulation = Simulation.inOrder(1_000_000);
     final SimulatedLinks links = new SimulatedLinks(
