@@ -124,7 +124,12 @@ final class ReplicationStory extends Story {
         TransferLimits limits = oneIn(5)
                 ? TransferLimits.DEFAULT
                 : new TransferLimits(
-                        powerOfTwo(0, 3), powerOfTwo(6, 16), powerOfTwo(6, 16), powerOfTwo(11, 17), powerOfTwo(10, 16), 1);
+                        powerOfTwo(0, 3),
+                        powerOfTwo(6, 16),
+                        powerOfTwo(6, 16),
+                        powerOfTwo(11, 17),
+                        powerOfTwo(10, 16),
+                        1);
         int segmentBytes = powerOfTwo(13, 16);
         cluster.trace(node.name() + " has " + limits + " and segments of " + segmentBytes);
         node.limits(limits, segmentBytes);

@@ -100,8 +100,8 @@ public final class Census {
             }
         }
         leaders.followed.keySet().removeIf(leader -> !hasQuorumWithout(leader, catalog.cluster()));
-        failoverBytes =
-                LEADER_BYTES * leaders.followed.values().stream().max(Long::compare).orElse(0L);
+        failoverBytes = LEADER_BYTES
+                * leaders.followed.values().stream().max(Long::compare).orElse(0L);
         if (hasQuorumWithout(self, catalog.cluster())) {
             failoverBytes += RESTART_BYTES * leaders.ledInFirstEpoch;
         }

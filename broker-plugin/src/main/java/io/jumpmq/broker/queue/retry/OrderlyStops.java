@@ -56,7 +56,9 @@ final class OrderlyStops {
     /** Whether a client has left before it reached this delivery. Such a return is no evidence against the message, now or later. */
     static boolean isUnreached(Requeue requeue, long nowMillis) {
         QueueConsumer consumer = requeue.consumer();
-        return consumer != null && requeue.how().isDeparture() && consumer.channel().hasReachedNone(nowMillis);
+        return consumer != null
+                && requeue.how().isDeparture()
+                && consumer.channel().hasReachedNone(nowMillis);
     }
 
     private static boolean isByClient(Requeue requeue) {

@@ -30,7 +30,9 @@ final class StatusWarnings {
                                 down -> share(down) + " of all keys go to destinations that are down: " + listed(down)
                                         + ". Their messages are nacked, or dropped if published without confirms. Start"
                                         + " the nodes"
-                                        + (canMoveKeys ? ", or set these weights to 0 to send the keys elsewhere" : "")),
+                                        + (canMoveKeys
+                                                ? ", or set these weights to 0 to send the keys elsewhere"
+                                                : "")),
                         of(
                                 all,
                                 "down_behind_exchange",
