@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the replaced leaders of a {@link KeyedWorkStory} as an operator could: a node lists itself as a quorum queue's leader,
- * while another node lists a later one. The manual lets such a leader deliver to the consumers on its node for 10 s. Any
+ * after another node has listed a later one. The manual lets such a leader deliver to the consumers on its node for 10 s. Any
  * later delivery fails the story.
  */
 final class ReplacedLeaderInvariant {
@@ -38,6 +38,10 @@ final class ReplacedLeaderInvariant {
     private final ReplicatedCluster cluster;
     private final EventCounts counts;
     private final Map<Replica, Replaced> replaced = new HashMap<>();
+
+    /** The latest leader epoch that any node has listed, by queue id. A leader stays replaced if that node crashes. */
+    private final Map<Long, Long> latestEpochs = new HashMap<>();
+
     private boolean mayHaveNewLeader;
 
     ReplacedLeaderInvariant(ReplicatedCluster cluster, EventCounts counts) {
@@ -56,6 +60,7 @@ final class ReplacedLeaderInvariant {
             return;
         }
         mayHaveNewLeader = false;
+        cluster.nodes().forEach(this::noteLeaderEpochs);
         long nowMillis = cluster.nowMillis();
         for (ClusteredNode node : cluster.nodes()) {
             if (node.isUp() && node.broker().vhost() != null) {
@@ -76,19 +81,19 @@ final class ReplacedLeaderInvariant {
                         < nowMillis - (leader.runMillis > LIMIT_MILLIS ? 0 : ReplicatedCluster.TICK_MILLIS));
     }
 
+    private void noteLeaderEpochs(ClusteredNode node) {
+        if (node.hasBegun() && node.broker().vhost() != null) {
+            node.broker()
+                    .vhost()
+                    .ordinaryQueues()
+                    .forEach(queue -> latestEpochs.merge(queue.id(), WorkNodes.leaderEpoch(queue), Math::max));
+        }
+    }
+
     private boolean isReplaced(ClusteredNode node, QueueRecord queue) {
-        if (!queue.settings().quorum() || !queue.leaderNode().node().equals(node.id())) {
-            return false;
-        }
-        for (ClusteredNode other : cluster.nodes()) {
-            QueueRecord known = other != node && other.hasBegun() ? WorkNodes.record(other, queue.name()) : null;
-            if (known != null
-                    && known.id() == queue.id()
-                    && WorkNodes.leaderEpoch(known) > WorkNodes.leaderEpoch(queue)) {
-                return true;
-            }
-        }
-        return false;
+        return queue.settings().quorum()
+                && queue.leaderNode().node().equals(node.id())
+                && latestEpochs.getOrDefault(queue.id(), 0L) > WorkNodes.leaderEpoch(queue);
     }
 
     /** The replaced leader of a queue that a node may run; null if there is none. */
