@@ -7,9 +7,11 @@ import io.jumpmq.cluster.ApplicationObjects.Statement;
 import io.jumpmq.simulation.EventCounts;
 import io.jumpmq.simulation.Seeds;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Runs {@link GoodDayStory}. */
 class GoodDayStoryTest {
@@ -31,6 +33,7 @@ class GoodDayStoryTest {
 
     @Test
     @Tag("sweep")
+    @Timeout(value = 45, unit = TimeUnit.MINUTES) // Beside the other sweeps, a seed can take a minute.
     void thatHoldsForManySeeds() {
         Seeds.from(11, 16).run(GoodDayStory::new, GoodDayStoryTest::assertCoverage);
     }
