@@ -37,6 +37,8 @@ final class ReplicationStory extends Story {
     /** A node is restored from a backup only if its last start is at least this long ago. */
     private static final long RESTORE_MILLIS = 4_000;
 
+    private static final long LONG_ISOLATION_MILLIS = 7_000;
+
     /**
      * The faults and operations. Each seed uses a few, so that some runs stay calm and each fault also occurs alone.
      */
@@ -330,7 +332,7 @@ final class ReplicationStory extends Story {
                 boolean outward = oneIn(2);
                 faults.cut(outward ? node : other, outward ? other : node);
             }
-            case ISOLATION -> faults.isolate(node);
+            case ISOLATION -> isolate(node);
             case BROKEN_LANES -> faults.breakLanes(node, other);
             case STALLED_DISK -> faults.stallDisk(node);
             case FROZEN_DISK -> faults.freezeDisk(node);
@@ -344,6 +346,14 @@ final class ReplicationStory extends Story {
             case HAND_OVER -> ask(node, new Command.TransferLead(VHOST, queue.name, other.id()));
             case MEMBERS -> changeMembers(queue, node, other);
             case MOVE -> ask(node, new Command.MoveQueue(VHOST, queue.name, other.id()));
+        }
+    }
+
+    /** The next steps usually heal the network, so some isolations first last until the node has sent its clients away. */
+    private void isolate(ClusteredNode node) {
+        cluster.faults.isolate(node);
+        if (oneIn(4)) {
+            cluster.run(LONG_ISOLATION_MILLIS);
         }
     }
 
