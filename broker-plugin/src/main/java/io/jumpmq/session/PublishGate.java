@@ -83,6 +83,8 @@ public final class PublishGate {
     private final List<Runnable> afterParked = new ArrayList<>(0);
     private @Nullable Runnable onAlarmChange;
     private long parkedBytes;
+    private long fencedBytes;
+    private boolean awaitsFences;
 
     /**
      * The memory taken by input that was read from the socket but not decoded because of an alarm; the latest read is
@@ -213,9 +215,23 @@ public final class PublishGate {
         return decoding == Decoding.STOPPED;
     }
 
-    /** See {@link CreditAccount#hold}. */
+    /** Notes a change of the messages that a fence holds back until their route is known; see {@link CreditAccount#hold}. */
     void hold(long bytes) {
         credit.hold(bytes);
+        fencedBytes += bytes;
+        if (fencedBytes == 0 && awaitsFences) {
+            awaitsFences = false;
+            connection.resume();
+        }
+    }
+
+    /** Stops decoding until the fences hold back no message of this connection. Returns false if they hold none now. */
+    public boolean awaitFences() {
+        if (fencedBytes > 0 && !awaitsFences) {
+            awaitsFences = true;
+            connection.suspend();
+        }
+        return awaitsFences;
     }
 
     /** Whether the socket must not be read. If so, a call of {@link ConnectionOutput#resume} follows. */

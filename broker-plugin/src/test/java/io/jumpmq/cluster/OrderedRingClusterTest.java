@@ -76,6 +76,25 @@ class OrderedRingClusterTest extends ReplicationScenario {
         assertThat(consumer.held()).containsExactly("1", "2");
     }
 
+    @Test
+    void aGetDoesNotOvertakeItsConnectionsPublishThatWaitsForARoute() throws IOException {
+        start("classic");
+        cluster.command(leader, RingCatalogCommands.declareQueue(leader.broker(), "c", Map.of()));
+        RingClient client = connect(third);
+        faults.cut(stable, third);
+        var unused = cluster.ask(stable, RingCatalogCommands.moveTo(List.of("a", "c"), "c"));
+        run(500);
+        client.publish("key", "1");
+        run(200);
+
+        client.get("c");
+        run(200);
+        faults.healNetwork();
+        run(3_000);
+
+        assertThat(client.held()).containsExactly("1");
+    }
+
     @ParameterizedTest(name = "the first queue deduplicates by another header: {0}")
     @ValueSource(booleans = {false, true})
     void aConsumersCopyThatIsReroutedToADeduplicatingQueueIsNotDiscarded(boolean firstDeduplicates) throws IOException {

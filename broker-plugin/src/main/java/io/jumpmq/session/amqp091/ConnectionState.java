@@ -18,7 +18,7 @@ interface ConnectionState extends Stage {
     }
 
     /**
-     * Whether this frame must wait for the replies to earlier methods. If so, decoding stops until they have been sent.
+     * Whether this frame must wait for earlier methods, such as for their replies. If so, decoding stops meanwhile.
      */
     default boolean defers(InboundFrames frame) {
         return false;

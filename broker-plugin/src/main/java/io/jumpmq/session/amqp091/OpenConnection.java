@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The open state of an AMQP 0-9-1 connection. It owns the channels, and gives them access to the connection. */
 final class OpenConnection extends Admitted implements ConnectionState {
+    private static final int EXCHANGE_CLASS = Method.ExchangeDeclare.ID >>> Short.SIZE;
+    private static final int QUEUE_CLASS = Method.QueueDeclare.ID >>> Short.SIZE;
+
     private final ConnectionMachine machine;
     private final Handshake.Client client;
     private final Handshake.Tuning tuning;
@@ -77,10 +80,19 @@ final class OpenConnection extends Admitted implements ConnectionState {
     @Override
     public boolean defers(InboundFrames frame) {
         if (changes.isEmpty() || (!changes.isFull() && asksForChange(frame))) {
-            return false;
+            return dependsOnPublishes(frame.methodId()) && gate().awaitFences();
         }
         changes.suspend();
         return true;
+    }
+
+    /**
+     * Whether a method can show or change where the connection's earlier messages have gone, and so must not overtake those that
+     * wait for their route. Acknowledgements and further publishes continue meanwhile.
+     */
+    private static boolean dependsOnPublishes(int methodId) {
+        int classId = methodId >>> Short.SIZE;
+        return classId == QUEUE_CLASS || classId == EXCHANGE_CLASS || methodId == Method.BasicGet.ID;
     }
 
     private boolean asksForChange(InboundFrames frame) {
