@@ -290,7 +290,7 @@ final class DamageRound {
         Map<String, String> byPlace = new TreeMap<>();
         Map<Long, String> queues = base.queueNames();
         base.log()
-                .liveBefore(Long.MAX_VALUE)
+                .liveWithStatesBefore(Long.MAX_VALUE)
                 .forEach((key, live) -> byPlace.put(
                         ServedContents.place(queues.getOrDefault(key.queue(), "?"), key.position()), live.name()));
         Set<String> names = new TreeSet<>();

@@ -29,6 +29,7 @@ final class LoggedRecords {
     private static final int RANGE_DELETED = 4;
     private static final int QUEUE_DELETED = 5;
     private static final int FLUSHED = 7;
+    private static final int STATE_FORMAT = 127;
 
     /** Identifies a message by its queue id and position. */
     record Key(long queue, long position) {}
@@ -40,7 +41,10 @@ final class LoggedRecords {
         }
     }
 
-    /** A live message and its last record. */
+    /** The name of every state record, such as a ring's barriers. */
+    static final String STATE = "a state record";
+
+    /** A live message or state record, and its last record. */
     record Live(Key key, String name, Logged at) {}
 
     private final TreeMap<Long, List<Logged>> segments = new TreeMap<>();
@@ -125,6 +129,13 @@ final class LoggedRecords {
 
     /** The messages that a restart finds if it reads up to an offset in the last segment, in the order of the log. */
     Map<Key, Live> liveBefore(long offsetInLast) {
+        Map<Key, Live> live = liveWithStatesBefore(offsetInLast);
+        live.values().removeIf(one -> one.name().equals(STATE));
+        return live;
+    }
+
+    /** The same with the state records, which no client sees, but which are quarantined like messages. */
+    Map<Key, Live> liveWithStatesBefore(long offsetInLast) {
         Map<Key, Live> live = new LinkedHashMap<>();
         long last = last();
         segments.headMap(last, true)
@@ -153,10 +164,10 @@ final class LoggedRecords {
         ByteBuffer fields = record.payload().duplicate();
         switch (record.type()) {
             case MESSAGE -> {
-                boolean persistent = (fields.get() & 1) == 1;
+                int flags = Byte.toUnsignedInt(fields.get());
                 Key key = new Key(fields.getLong(), fields.getLong());
-                if (persistent) {
-                    live.put(key, new Live(key, name(fields), record));
+                if ((flags & 1) == 1) {
+                    live.put(key, new Live(key, flags >>> 1 == STATE_FORMAT ? STATE : name(fields), record));
                 }
             }
             case DELETED -> {

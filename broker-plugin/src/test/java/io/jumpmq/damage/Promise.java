@@ -100,7 +100,7 @@ record Promise(Set<Outcome> outcomes, Set<String> lost, long tail, boolean catal
             return only(Outcome.REFUSED);
         }
         Set<String> lost = new TreeSet<>();
-        base.log().liveBefore(Long.MAX_VALUE).values().stream()
+        base.log().liveWithStatesBefore(Long.MAX_VALUE).values().stream()
                 .filter(live -> touched.contains(live.at()))
                 .forEach(live -> lost.add(live.name()));
         Outcome outcome = lost.isEmpty() ? Outcome.SERVED : Outcome.SET_ASIDE;
