@@ -88,9 +88,12 @@ public final class ChannelLine<T extends ChannelLine.Held> {
         }
     }
 
-    /** Reports how far a client that leaves has come, so that the queues blame no delivery that it has not reached. */
+    /**
+     * Reports how far a client that leaves has come, so that the queues blame no delivery that it has not reached. One that has
+     * settled nothing has shown no line. It may run its queues side by side, and have crashed on any delivery.
+     */
     public void onClose(long nowMillis) {
-        report(0, nowMillis);
+        report(highestTag > 0 ? 0 : Long.MAX_VALUE, nowMillis);
     }
 
     /** @param backlogMillis from this age of its current delivery on, the channel has a backlog */

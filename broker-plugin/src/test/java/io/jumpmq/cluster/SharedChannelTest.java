@@ -306,11 +306,23 @@ class SharedChannelTest {
         declare(1, "classic", 7);
 
         for (int i = 0; i < 3; i++) {
-            assertThat(stuckKeys("a")).isZero();
+            assertThat(stuckKeys("b")).isZero();
+            runWorker(home.broker(), 1, 1);
+        }
+
+        assertThat(QUEUES).filteredOn(queue -> stuckKeys(queue) > 0).containsExactly("b");
+    }
+
+    /** Such a worker may run its queues side by side, and so may have crashed on the message of any of them. */
+    @Test
+    void workersThatEndBeforeTheirFirstSettlementExcuseNoQueue() throws IOException {
+        declare(1, "classic", 7);
+
+        for (int i = 0; i < 3; i++) {
             runWorker(home.broker(), 1, 0);
         }
 
-        assertThat(QUEUES).filteredOn(queue -> stuckKeys(queue) > 0).containsExactly("a");
+        assertThat(QUEUES).allSatisfy(queue -> assertThat(stuckKeys(queue)).isOne());
     }
 
     @Test
