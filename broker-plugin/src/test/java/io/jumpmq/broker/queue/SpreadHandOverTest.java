@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.jumpmq.broker.queue.backlog.SpreadLimits;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.delivery.RingShares;
+import io.jumpmq.broker.queue.port.ChannelProgress;
 import io.jumpmq.broker.queue.port.Delivery;
 import io.jumpmq.broker.queue.port.FeedingRing;
 import io.jumpmq.broker.queue.port.Subscription;
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** One queue of a ring with {@code x-spread-consumers} passes from the consumer "old" to "new", which has a higher priority. */
 class SpreadHandOverTest {
@@ -173,6 +176,20 @@ class SpreadHandOverTest {
 
         test.acknowledge(held.get(0));
         assertThat(test.channel.heard()).containsExactly("new: b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3000, new", "5000, old"})
+    void aSuccessorIsJudgedByItsChannelsReportAndNotByThatReportsAge(long stalledMillis, String active) {
+        add("old", false, 0, false);
+        Delivery held = deliver("a", "old: a");
+        add("new", false, 0, false)
+                .noteProgress(new ChannelProgress(ChannelProgress.Turn.ALL_WAIT, stalledMillis), test.now);
+        pass(ChannelProgress.INTERVAL_MILLIS);
+
+        test.acknowledge(held);
+
+        assertThat(test.queue.activeConsumer().tag()).isEqualTo(active);
     }
 
     @Test

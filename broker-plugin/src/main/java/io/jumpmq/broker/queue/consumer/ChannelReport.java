@@ -35,8 +35,13 @@ public record ChannelReport(ChannelProgress progress, long receivedMillis, long 
 
     /** For how long the channel has been at its current delivery; 0 if it has no backlog, or has not said so. */
     public long stalledMillis(long nowMillis) {
-        long reportedMillis = at(nowMillis).stalledMillis();
+        long reportedMillis = reportedStallMillis(nowMillis);
         return reportedMillis == 0 ? 0 : reportedMillis + nowMillis - receivedMillis;
+    }
+
+    /** The same without the age of the report, during which the client may have moved on. Short limits must use this. */
+    public long reportedStallMillis(long nowMillis) {
+        return at(nowMillis).stalledMillis();
     }
 
     /** Whether the consumer's next delivery waits behind those of other consumers, with which the client is making progress. */
