@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,9 @@ public final class MessageIndex {
     private final AssignmentTables tables = new AssignmentTables();
     private final ReplicaProgress progress = new ReplicaProgress();
     private final SharedContents contents = new SharedContents(this);
+
+    /** It is a field so that {@link #of} allocates nothing for each message. */
+    private final Function<Long, QueueIndex> newIndex = unused -> new QueueIndex(contents::release);
     private final QueueIndex.Freed free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;
@@ -198,7 +202,7 @@ public final class MessageIndex {
 
     /** Returns a queue's index, and creates it if necessary. */
     QueueIndex of(long queue) {
-        return queues.computeIfAbsent(queue, unused -> new QueueIndex(contents::release));
+        return queues.computeIfAbsent(queue, newIndex);
     }
 
     /** Returns a queue's index; null if it has none. */

@@ -89,7 +89,7 @@ public final class Quarantine {
 
     /** Returns the messages that were added since the last call and have not been deleted. */
     public List<DamagedMessage> news() {
-        List<DamagedMessage> told = List.copyOf(news);
+        List<DamagedMessage> told = news.isEmpty() ? List.of() : List.copyOf(news);
         news.clear();
         return told;
     }
