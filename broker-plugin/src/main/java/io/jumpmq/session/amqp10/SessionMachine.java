@@ -64,9 +64,10 @@ final class SessionMachine {
     /** The unsettled deliveries of all links, in the order in which they were written. */
     private final UnackedDeliveries<Unsettled> unsettled = new UnackedDeliveries<>();
 
-    private final ChannelLine<Unsettled> line =
-            new ChannelLine<>(unsettled, () -> links(ConsumingLink.class), (tag, one) -> one.consumer()
-                    .isExtended(one));
+    private final ChannelLine<Unsettled> line = new ChannelLine<>(
+            unsettled,
+            () -> links(ConsumingLink.class),
+            (tag, one) -> one.consumer().isExtended(one));
 
     private final Returns returns = new Returns();
     private final ImplicitDeclarations declarations;

@@ -38,6 +38,7 @@ public final class MessageIndex {
 
     /** It is a field so that {@link #of} allocates nothing for each message. */
     private final Function<Long, QueueIndex> newIndex = unused -> new QueueIndex(contents::release);
+
     private final QueueIndex.Freed free = this::free;
     private long liveBytes;
     private boolean stoppedInOrder;

@@ -102,9 +102,8 @@ final class HandOverPause {
         if (waitingSinceMillis == NEVER || !consumer.hasRoom()) {
             return NEVER;
         }
-        long overdueMillis = predictedMillis == NEVER
-                ? NEVER
-                : waitingSinceMillis + 2 * predictedMillis + allowedMillis();
+        long overdueMillis =
+                predictedMillis == NEVER ? NEVER : waitingSinceMillis + 2 * predictedMillis + allowedMillis();
         return Math.min(stalledAtMillis(), overdueMillis);
     }
 

@@ -289,7 +289,8 @@ public final class LagControl {
             members.roster().move(moves);
             members.review(nowMillis);
             if (members.roster().balance() == Balance.AUTO
-                    && Lending.review(round.members(), members.windows(), buckets.turns().pool(), nowMillis)) {
+                    && Lending.review(
+                            round.members(), members.windows(), buckets.turns().pool(), nowMillis)) {
                 members.assignBuckets(nowMillis);
             }
         }
