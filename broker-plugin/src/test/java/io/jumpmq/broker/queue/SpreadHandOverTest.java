@@ -235,6 +235,21 @@ class SpreadHandOverTest {
         assertThat(test.queue.activeConsumer().tag()).isEqualTo(tags.get(1));
     }
 
+    @Test
+    void aWorkerThatHangsDoesNotInheritAQueueWhileTheOthersAreAtLongJobs() {
+        List<String> tags = byRank();
+        QueueConsumer leaving = add("old", false, 0, false);
+        test.publish("held");
+        add(tags.get(0), false, 0, false)
+                .noteProgress(new ChannelProgress(ChannelProgress.Turn.ALL_WAIT, 60_000), test.now);
+        add(tags.get(1), false, 0, false)
+                .noteProgress(new ChannelProgress(ChannelProgress.Turn.ALL_WAIT, 5_000), test.now);
+
+        test.queue.remove(List.of(leaving), test.channel.taken(), test.now);
+
+        assertThat(test.queue.activeConsumer().tag()).isEqualTo(tags.get(1));
+    }
+
     private Delivery deliver(String body, String expected) {
         test.publish(body);
         assertThat(test.channel.heard()).containsExactly(expected);
