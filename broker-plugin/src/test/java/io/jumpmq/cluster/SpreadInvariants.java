@@ -277,7 +277,8 @@ final class SpreadInvariants {
         List<SharingWorker> hung = workers.stream()
                 .filter(worker -> worker.hangs && worker.held().anyMatch(held -> held.millis() < sinceMillis))
                 .toList();
-        if (!hung.isEmpty() && wasCalmSince(sinceMillis)) {
+        boolean hasChoice = workers.stream().anyMatch(worker -> !worker.hangs && worker.hasAllSubscriptions());
+        if (!hung.isEmpty() && hasChoice && wasCalmSince(sinceMillis)) {
             counts.add(HUNG);
             assertThat(hung).as("the workers that hang, at %s", moved).doesNotContain(moved.worker());
         }
