@@ -18,7 +18,7 @@ import java.util.Set;
  * <ul>
  * <li>A wait ends within 30 s of its change or of the last progress of its old queue, unless no worker runs. A message that has
  *     counted down is no progress. The time between two polls does not count.
- * <li>A message whose key has not moved reaches a worker that has room for it.
+ * <li>A message whose key has not moved reaches a worker that has room for it, unless older messages come first.
  * </ul>
  */
 final class GoodDayWaits {
@@ -33,10 +33,12 @@ final class GoodDayWaits {
         final String key;
         final String queue;
         final long ringEpoch;
+        final int number;
         int ageSeconds;
         int neglectedSeconds;
 
-        Sent(String key, String queue, long ringEpoch) {
+        Sent(String key, String queue, long ringEpoch, int number) {
+            this.number = number;
             this.ringEpoch = ringEpoch;
             this.key = key;
             this.queue = queue;
@@ -52,6 +54,7 @@ final class GoodDayWaits {
     private final Map<String, Sent> undelivered = new HashMap<>();
 
     private final Map<RingWait, Integer> stalledSeconds = new HashMap<>();
+    private int published;
 
     GoodDayWaits(RunningApplication application, GoodDayNodes nodes, EventCounts counts) {
         ApplicationObjects objects = application.objects;
@@ -78,12 +81,16 @@ final class GoodDayWaits {
         if (applies) {
             String queue =
                     ring().destinationOf(ring().hash(key.getBytes(UTF_8)), 0).name();
-            undelivered.put(message, new Sent(key, queue, ring().state().epoch()));
+            undelivered.put(message, new Sent(key, queue, ring().state().epoch(), published++));
         }
     }
 
-    void delivered(String message) {
-        undelivered.remove(message);
+    /** The queue's later messages have rightly waited for this one. So have all, if it is from before the change. */
+    void delivered(String queue, String message) {
+        Sent first = undelivered.remove(message);
+        undelivered.values().stream()
+                .filter(sent -> sent.queue.equals(queue) && (first == null || first.number < sent.number))
+                .forEach(sent -> sent.neglectedSeconds = 0);
     }
 
     /** Notes that a worker has finished a message of a queue that it had not passed. */

@@ -34,7 +34,7 @@ final class OrdinaryWorker extends OrdinaryClient {
             this.queue = queue;
             this.key = key;
             this.message = message;
-            application.waits.delivered(message);
+            application.waits.delivered(queue, message);
         }
 
         boolean isOneIn(int times) {
