@@ -17,6 +17,7 @@ import io.jumpmq.broker.loop.Loop;
 import io.jumpmq.broker.message.MessageFormat;
 import io.jumpmq.security.Authenticator;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,9 @@ public final class Shovels implements ShovelWorkers {
 
     /** The shovels that another node may be running. */
     private final Set<Key> elsewhere = new HashSet<>();
+
+    /** Each shovel's loop. A new worker's messages then follow those that the last one has left in flight to a stalled node. */
+    private final Map<Key, Loop> homes = new HashMap<>();
 
     private boolean watchesQuorum;
     private boolean isStarted;
@@ -208,7 +212,9 @@ public final class Shovels implements ShovelWorkers {
         ClusterRecord cluster = broker.catalog().cluster();
         boolean isCutOff = broker.commands().isCutOff();
         boolean serves = isStarted && !isPaused && !isClosed && !isCutOff;
-        elsewhere.retainAll(shovels.stream().map(Key::new).collect(Collectors.toSet()));
+        Set<Key> defined = shovels.stream().map(Key::new).collect(Collectors.toSet());
+        elsewhere.retainAll(defined);
+        homes.keySet().retainAll(defined);
         Set<Key> unwanted = new HashSet<>(workers.keySet());
         for (Shovel shovel : shovels) {
             Key key = new Key(shovel);
@@ -251,11 +257,17 @@ public final class Shovels implements ShovelWorkers {
     }
 
     private void startWorker(Shovel shovel, boolean takesOver) {
-        nextLoop = (nextLoop + 1) % broker.loops().size();
-        Worker worker = new Worker(broker, wiring, this::open, broker.loops().get(nextLoop), shovel, loop.wallMillis());
-        workers.put(new Key(shovel), worker);
+        Key key = new Key(shovel);
+        Loop home = homes.computeIfAbsent(key, unused -> takeNextLoop());
+        Worker worker = new Worker(broker, wiring, this::open, home, shovel, loop.wallMillis());
+        workers.put(key, worker);
         buffers.restore(shovel);
-        loop.send(worker.loop(), worker::start, takesOver);
+        loop.send(home, worker::start, takesOver);
+    }
+
+    private Loop takeNextLoop() {
+        nextLoop = (nextLoop + 1) % broker.loops().size();
+        return broker.loops().get(nextLoop);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The future cannot fail.
