@@ -5,6 +5,8 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
@@ -27,6 +29,7 @@ final class OrderedDemo {
 
     private final Channel channel;
     private final String exchange = "jumpmq-demo-" + UUID.randomUUID();
+    private final List<String> queues = new ArrayList<>();
 
     /** The deliveries of all queues, in the order of their arrival. */
     private final BlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
@@ -77,12 +80,18 @@ final class OrderedDemo {
             process(delivery);
         }
         channel.exchangeDelete(exchange);
+        for (String queue : queues) {
+            channel.queueDelete(queue);
+        }
         channel.close();
         return overtaken;
     }
 
+    /** An exclusive queue would not wait for its keys' older messages. This one expires if the demo is interrupted. */
     private String addQueue() throws IOException {
-        String queue = channel.queueDeclare().getQueue();
+        Map<String, Object> expiry = Map.of("x-expires", TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
+        String queue = channel.queueDeclare("", false, false, false, expiry).getQueue();
+        queues.add(queue);
         channel.basicConsume(queue, false, (tag, delivery) -> deliveries.add(delivery), tag -> {});
         channel.queueBind(queue, exchange, "1");
         return queue;
