@@ -17,7 +17,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +34,6 @@ public final class MessageIndex {
     private final AssignmentTables tables = new AssignmentTables();
     private final ReplicaProgress progress = new ReplicaProgress();
     private final SharedContents contents = new SharedContents(this);
-
-    /** It is a field so that {@link #of} allocates nothing for each message. */
-    private final Function<Long, QueueIndex> newIndex = unused -> new QueueIndex(contents::release);
 
     private final QueueIndex.Freed free = this::free;
     private long liveBytes;
@@ -203,7 +199,8 @@ public final class MessageIndex {
 
     /** Returns a queue's index, and creates it if necessary. */
     QueueIndex of(long queue) {
-        return queues.computeIfAbsent(queue, newIndex);
+        QueueIndex known = queues.get(queue); // The lambda below would be allocated for each message.
+        return known != null ? known : queues.computeIfAbsent(queue, unused -> new QueueIndex(contents::release));
     }
 
     /** Returns a queue's index; null if it has none. */
