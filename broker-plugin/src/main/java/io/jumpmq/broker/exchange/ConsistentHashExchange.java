@@ -480,7 +480,7 @@ public final class ConsistentHashExchange implements ExchangeType {
             if (member != null) {
                 member.routed().count(state.epoch());
                 keys.see(hash);
-                if (hotKeys.wants()) {
+                if (hotKeys.countAndWant()) {
                     hotKeys.see(KeySource.bytes(hashed), hash);
                 }
                 Destination destination = detours.isEmpty() ? member.destination() : destinationOf(hash, 0);

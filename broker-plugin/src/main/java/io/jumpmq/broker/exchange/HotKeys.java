@@ -14,7 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Thread-safe.
  */
 public final class HotKeys {
-    static final int ONE_IN = 32;
+    private static final int ONE_IN = 32;
 
     private static final int COUNTERS = 128;
     private static final int LONGEST_KEY = 256;

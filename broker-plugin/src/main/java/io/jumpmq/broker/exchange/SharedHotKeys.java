@@ -3,6 +3,7 @@ package io.jumpmq.broker.exchange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * A {@link HotKeys} instance that all event loops feed. Each loop buffers its sampled keys, and takes the shared lock
@@ -29,6 +30,9 @@ public final class SharedHotKeys {
 
     private final HotKeys keys = new HotKeys();
 
+    /** The messages that {@link #recentMessages} does not include yet. */
+    private final LongAdder newMessages = new LongAdder();
+
     /**
      * The sample buffers of all loops. Each is guarded by its own lock, which is taken before the lock of the shared
      * {@link HotKeys}.
@@ -50,8 +54,9 @@ public final class SharedHotKeys {
         return buffer;
     }
 
-    /** See {@link HotKeys#wants}. */
-    boolean wants() {
+    /** Counts a message, and returns whether to sample it; see {@link HotKeys#wants}. */
+    boolean countAndWant() {
+        newMessages.increment();
         return keys.wants();
     }
 
@@ -76,6 +81,7 @@ public final class SharedHotKeys {
     public void age() {
         buffers.forEach(this::merge);
         synchronized (keys) {
+            recentMessages += newMessages.sumThenReset();
             // It stays positive, so that a ring that has long been idle on all nodes keeps its hot keys.
             recentMessages = Math.max(recentMessages * DECAY_PER_TICK, Math.min(recentMessages, 1e-9));
             ticks++;
@@ -87,11 +93,13 @@ public final class SharedHotKeys {
         }
     }
 
-    /** An estimate of the routed messages, in which a message's weight halves each minute. Any thread may call it. */
+    /**
+     * The routed messages, of which each one's weight halves every minute. It weighs this node's sample against those of other
+     * nodes, so it is counted and not sampled. Any thread may call it.
+     */
     public double recentMessages() {
-        buffers.forEach(this::merge);
         synchronized (keys) {
-            return recentMessages;
+            return recentMessages + newMessages.sum();
         }
     }
 
@@ -100,7 +108,6 @@ public final class SharedHotKeys {
             synchronized (keys) {
                 keys.seeAll(buffer);
                 newSamples += buffer.size();
-                recentMessages += (double) HotKeys.ONE_IN * buffer.size();
             }
             buffer.clear();
         }

@@ -57,11 +57,11 @@ class HotKeysTest {
     @Test
     void theWeightOfANodesSampleHalvesInAMinuteButNeverVanishes() {
         SharedHotKeys shared = new SharedHotKeys();
-        shared.see(new byte[1], 0);
-        assertThat(shared.recentMessages()).isEqualTo(HotKeys.ONE_IN);
+        shared.countAndWant();
+        assertThat(shared.recentMessages()).isOne();
 
         route(shared, 60, 0, false);
-        assertThat(shared.recentMessages()).isCloseTo(HotKeys.ONE_IN / 2.0, within(0.001));
+        assertThat(shared.recentMessages()).isCloseTo(0.5, within(0.001));
         route(shared, 100_000, 0, false);
         assertThat(shared.recentMessages()).isBetween(1e-12, 1e-6);
     }
