@@ -190,7 +190,7 @@ class KeyedWorkStoryTest {
                             SpreadInvariants.ABANDONED))
             .toList();
 
-    private static final int SEEDS_OF_THE_GATE = 17;
+    private static final int SEEDS_OF_THE_GATE = 23;
 
     @Test
     void theSeedsOfTheGateDrawEveryPairOfFeatures() {
