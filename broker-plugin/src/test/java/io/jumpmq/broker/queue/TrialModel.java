@@ -53,6 +53,9 @@ final class TrialModel {
         /** Whether its current delivery began as a trial. */
         boolean isTried;
 
+        /** The consumer of its latest trial, until that has acknowledged a later delivery. */
+        QueueConsumer worker;
+
         /** Whether its tenant may have given its latest trial a longer time limit. */
         boolean mayHaveLongerLimit;
 
@@ -136,6 +139,7 @@ final class TrialModel {
             require(trial == null, "11: a second trial", item.position);
             require(others == 0, "11: a trial among other deliveries", item.position);
             history.isTried = true;
+            history.worker = consumer;
             history.mayHaveLongerLimit = maySuspectTenantOf(item.key);
             history.earlierShare = history.share;
             history.share = consumer.delivered() - 1;
@@ -181,6 +185,9 @@ final class TrialModel {
         if (how == Settlement.ACK && !isFetched(one)) {
             suspectedTenants.remove(keys.tenantOf(item.key));
         }
+        if (how == Settlement.ACK) {
+            histories.values().forEach(other -> other.worker = other.worker == one.consumer() ? null : other.worker);
+        }
         if (how == Settlement.DEFER) {
             return false;
         } else if (how == Settlement.DEPARTURE) {
@@ -193,11 +200,12 @@ final class TrialModel {
             return false;
         }
         boolean wasTried = history.isTried || (history.isSuspect() && isFetched(one));
+        boolean isPassed = history.isTried && history.worker == null && one.consumer() != null;
         history.isTried = false;
         history.returnedMillis = nowMillis;
         if (how == Settlement.RELEASE) {
             return false;
-        } else if (wasAlone || (wasTried && (isOnly || history.departures == MAX_DEPARTURES))) {
+        } else if (wasAlone || (wasTried && ((isOnly && !isPassed) || history.departures == MAX_DEPARTURES))) {
             history.hasFailed = true;
             maySearchHaveEnded = true;
             counts.add("failed trials");

@@ -319,6 +319,20 @@ class TrialTest {
         assertThat(test.awaitDelivery()).isEqualTo(1_000);
     }
 
+    @Test
+    void aCountdownThatItsWorkerHasPassedDoesNotFailAtADeployment() {
+        suspect("s");
+        test.consume("c", 0);
+        test.pass(60_000);
+        test.publish("later");
+        test.ack("later");
+
+        test.restart("c");
+
+        assertThat(test.stuckKeys()).isEmpty();
+        assertThat(test.held()).containsExactly("s");
+    }
+
     // Repeated trials.
 
     @Test

@@ -23,6 +23,11 @@ public record Requeue(
         int older,
         int count,
         long deliveryLimit) {
+    /** Whether the consumer has acknowledged a later delivery, as a worker does that holds a countdown. */
+    boolean isPassed() {
+        return consumer != null && consumer.acknowledgedAttempt() != 0 && !followsFinishedWork;
+    }
+
     /** Whether a failure would exceed the delivery limit. */
     boolean isLastAttempt(QueueEntry entry) {
         return entry.deliveryCount() >= deliveryLimit;

@@ -65,9 +65,13 @@ final class Suspect {
         share = finished;
     }
 
-    /** Whether a departure with this many deliveries shows that it was the cause, as well as a trial can. */
-    boolean failsAtDeparture(int deliveries) {
-        return tried == Tried.ALONE || (tried == Tried.TIMED_OUT && deliveries == 1) || hasHadLastTrial();
+    /**
+     * Whether a departure shows that it was the cause, as well as a trial can. A consumer that has finished later messages
+     * meanwhile may only have held it, and then have stopped for a deployment.
+     */
+    boolean failsAtDeparture(Requeue requeue) {
+        boolean wasOnlyJob = requeue.count() == 1 && !requeue.isPassed();
+        return tried == Tried.ALONE || (tried == Tried.TIMED_OUT && wasOnlyJob) || hasHadLastTrial();
     }
 
     /** Whether the queue has waited as long as it ever does to see the message settled alone. */
