@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * shows the deletion.
  */
 public final class QueueDeleter {
+    private static final String LOOKS_EMPTY =
+            " looks empty, but has messages that had to wait after a change of its ring."
+                    + " Consume them, or purge the queue before you delete it";
+
     /** The answer for the client. */
     public interface Reply {
         /**
@@ -53,7 +57,7 @@ public final class QueueDeleter {
                 return;
             }
             DeleteResult result = answered.value();
-            AmqpException failure = failure(queue, result);
+            AmqpException failure = failure(queue, request, result);
             if (failure != null || queue.isDeleted()) {
                 answer.receive(reply(result.messages(), failure));
                 return;
@@ -80,11 +84,11 @@ public final class QueueDeleter {
         };
     }
 
-    private static @Nullable AmqpException failure(QueueRecord queue, DeleteResult result) {
+    private static @Nullable AmqpException failure(QueueRecord queue, DeleteRequest request, DeleteResult result) {
         return switch (result.status()) {
             case DELETED -> null;
             case IN_USE -> refusal(queue + " in use");
-            case NOT_EMPTY -> refusal(queue + " not empty");
+            case NOT_EMPTY -> refusal(queue + (request.ifEmpty() || request.ifDrained() ? " not empty" : LOOKS_EMPTY));
             case MOVING -> refusal(queue + " is moving, and may not be empty: wait until that is over");
             case NO_QUORUM -> new Outcome.NoQuorum(result.cause()).failure();
             case IN_DOUBT -> new Outcome.Unknown(result.cause()).failure();

@@ -105,6 +105,10 @@ final class RingClient implements SimulatedClient.Listener {
         peer.send(1, new Method.QueueDeclare(queue, false, false, isExclusive, !isExclusive, false, FieldTable.EMPTY));
     }
 
+    void purge(String queue) {
+        peer.send(1, new Method.QueuePurge(queue, false));
+    }
+
     void delete(String queue) {
         peer.send(1, new Method.QueueDelete(queue, false, false, false));
     }

@@ -177,7 +177,8 @@ public final class VirtualHost {
                         || retirements().includes(queue));
     }
 
-    private boolean isOnRing(QueueRecord queue, Predicate<ExchangeRecord> selection) {
+    /** Whether the queue is bound to one of the selected rings. */
+    public boolean isOnRing(QueueRecord queue, Predicate<ExchangeRecord> selection) {
         return exchanges().stream()
                 .anyMatch(exchange -> selection.test(exchange)
                         && exchange.router() instanceof ConsistentHashRouter ring

@@ -108,7 +108,7 @@ final class QueueDeletion {
                 : request;
     }
 
-    /** Deletes the queue if the request's conditions hold. */
+    /** Deletes the queue if the request's conditions hold, and it does not merely look empty because of a ring's wait. */
     void request(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         afterDeadLetters(
                 LOAD_TIMEOUT_MILLIS, () -> decide(request, answer), () -> answer.receive(new QueueReply.NotLeader<>()));
@@ -132,8 +132,9 @@ final class QueueDeletion {
             answer.receive(new QueueReply.Unreachable<>());
             return;
         }
+        DeleteRequest guarded = core.clients().mayBeMisled() ? request.onlyIfEmpty() : request;
         DeleteResult result =
-                protectingDeliveries(request).check(core.stat(), core.unacknowledged(), queue.move() != null);
+                protectingDeliveries(guarded).check(core.stat(), core.unacknowledged(), queue.move() != null);
         if (result.status() != Status.DELETED) {
             answer.receive(new QueueReply.Answered<>(result));
             return;
@@ -181,9 +182,10 @@ final class QueueDeletion {
     }
 
     private void deleteUnused(UnusedReason reason, Runnable then) {
-        if (!isOpen() || !core.isUnused(reason) || (reason == UnusedReason.EXPIRED && !mayExpire())) {
+        boolean hasExpired = reason == UnusedReason.EXPIRED;
+        if (!isOpen() || !core.isUnused(reason) || (hasExpired ? !mayExpire() : wasLeftTooEarly())) {
             then.run();
-        } else if (reason == UnusedReason.EXPIRED && hasBacklogToMove()) {
+        } else if (hasExpired && (hasBacklogToMove() || wasLeftTooEarly())) {
             // Restart x-expires in a later turn, because the core may be the caller.
             mailbox.schedule(() -> core.touch(ownerLoop.nowMillis()), RETRY_MILLIS);
             then.run();
@@ -201,6 +203,15 @@ final class QueueDeletion {
     private boolean hasBacklogToMove() {
         VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
         return (core.ready() > 0 || core.unacknowledged() > 0) && vhost != null && vhost.defersExpiry(queue);
+    }
+
+    /**
+     * Whether a worker has unbound the queue, and has left because it looked empty. A queue that is still on its ring must go
+     * even then, or it would keep its keys without a worker.
+     */
+    private boolean wasLeftTooEarly() {
+        VirtualHost vhost = context.commands().catalog().vhost(queue.vhost());
+        return core.clients().mayBeMisled() && vhost != null && !vhost.isOnRing(queue, ring -> true);
     }
 
     /** A shovel's buffer never expires, although it has no consumer until the shovel reaches its destination. */

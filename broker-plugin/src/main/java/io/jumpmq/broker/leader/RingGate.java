@@ -188,13 +188,20 @@ final class RingGate {
         long before = unknownFrom;
         unknownFrom = barriers.positionOf(followedEpoch + 1);
         long now = leader.loop().nowMillis();
+        boolean isReleasing = unknownFrom > before || !ended.isEmpty();
+        if (isReleasing) {
+            core.clients().noteRelease();
+        }
         if (unknownFrom != before) {
             gate.moveTo(unknownFrom, core.oldestPosition(), now);
         }
         if (!ended.isEmpty()) {
             gate.release(ended, core.oldestPosition(), now);
         }
-        return unknownFrom > before || !ended.isEmpty();
+        if (isReleasing) {
+            gate.ttlExtension().released(core.clients().servedMillis(now) > 0, gate.isClosed(), now);
+        }
+        return isReleasing;
     }
 
     private void saveGate() {
@@ -207,6 +214,7 @@ final class RingGate {
 
     private void checkLimits(VirtualHost vhost) {
         Objects.requireNonNull(limits).check(vhost);
+        gate.ttlExtension().save(leader.loop().nowMillis());
         timer.cancel();
         if (gate.isClosed()) {
             boolean isBehind =

@@ -25,6 +25,11 @@ public final class ClientActivity {
     private long sampled;
     private long stalledSinceMillis = QueueEntry.NEVER;
 
+    // The queue's next position, and the result of finished(), when the gate last released messages that were all it
+    // had.
+    private long hiddenEnd;
+    private long finishedWhileHidden;
+
     ClientActivity(QueueAssembly assembly) {
         this.assembly = assembly;
     }
@@ -66,6 +71,32 @@ public final class ClientActivity {
 
     private boolean isStoredAsUntouched() {
         return assembly.parts().storage().states().get(StateSlot.NO_CONSUMER_YET).length > 0;
+    }
+
+    /** Call it before the queue's gate releases messages. */
+    public void noteRelease() {
+        if (offersNothing()) {
+            hiddenEnd = assembly.parts().storage().nextPosition();
+            finishedWhileHidden = finished();
+        }
+    }
+
+    /**
+     * Whether a client may take the queue for empty, because a ring's wait has hidden its ready messages. That lasts beyond the wait,
+     * until a client has finished another message.
+     */
+    public boolean mayBeMisled() {
+        QueueParts parts = assembly.parts();
+        return (parts.gate().isClosed() && offersNothing())
+                || (finished() == finishedWhileHidden && parts.ready().firstPosition() < hiddenEnd);
+    }
+
+    /** Whether the queue has had a client, and has ready messages of which it can deliver none. */
+    private boolean offersNothing() {
+        QueueParts parts = assembly.parts();
+        return parts.ready().count() > 0
+                && !hasNeverHadConsumer()
+                && parts.gate().holds(new UnfinishedMessages(parts).firstReadyPosition());
     }
 
     /** For how long clients have consumed or polled the queue without a break: at least 1, or 0 if none does now. */

@@ -92,6 +92,7 @@ final class Intake {
         } else if (id == null
                 && feed.limits().forbidWaiting()
                 && !gate.holds(entry)
+                && (ready.count() == 0 || gate.ttlExtension().applyTo(nowMillis) == nowMillis)
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
             // With a TTL of 0 and no consumer ready, the message expires at once, so it need not be stored.
@@ -100,7 +101,7 @@ final class Intake {
         } else {
             store(id, entry, ticket, nowMillis);
             storage.countHeaders(entry);
-            gate.arriving(entry, isMoved);
+            gate.arriving(entry, isMoved, nowMillis);
             ready.append(entry);
             storage.noteMayPageOut();
             feed.dropOverflow();

@@ -69,6 +69,6 @@ public final class MessageMoves {
     /** When an outstanding delivery's message expires; {@link QueueEntry#NEVER} if it does not. */
     public long expiryOf(Delivery delivery) {
         QueueEntry entry = parts.unacked().get(delivery.position(), delivery.attempt());
-        return entry == null ? QueueEntry.NEVER : entry.expiresAtMillis();
+        return entry == null ? QueueEntry.NEVER : parts.gate().ttlExtension().applyTo(entry.expiresAtMillis());
     }
 }

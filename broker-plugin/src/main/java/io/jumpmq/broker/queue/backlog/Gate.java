@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * while this node does not know a change yet, or an elastic queue has no memory to set more keys aside.
  *
  * <ul>
- * <li>A held message does not expire. Its TTL starts when the gate releases it.
+ * <li>A held message does not expire. Its TTL starts when the gate releases it, and a {@link TtlExtension} gives the
+ *     consumers time to catch up.
  * <li>Held messages do not count towards a length limit. After their release, the backlog may exceed the limit by that
  *     amount until consumers have worked it off. When held messages alone exceed a limit, the gate {@linkplain #isFull
  *     is full}.
@@ -222,6 +223,10 @@ public final class Gate {
         }
     }
 
+    public TtlExtension ttlExtension() {
+        return storage.ttlExtension();
+    }
+
     /**
      * For assertions: whether a ready message in memory has a position below {@code end}. It scans all messages, so
      * that it does not depend on an index.
@@ -236,13 +241,20 @@ public final class Gate {
 
     /**
      * Exempts a newly published message from the length limits if the gate holds it, or if it is moved and the limits may
-     * drop messages. Call it before the message enters the backlog.
+     * drop messages. It also updates the {@link TtlExtension}. Call it before the message enters the backlog.
      *
      * @param isMoved whether the message comes from a retiring queue
      */
-    public void arriving(QueueEntry entry, boolean isMoved) {
+    public void arriving(QueueEntry entry, boolean isMoved, long nowMillis) {
         shrinkExemption();
-        if (holds(entry) || (isMoved && limits.mayDrop())) {
+        if (ready.count() == 0) {
+            ttlExtension().caughtUp(nowMillis);
+        }
+        boolean isHeld = holds(entry);
+        if (isHeld) {
+            ttlExtension().held(nowMillis);
+        }
+        if (isHeld || (isMoved && limits.mayDrop())) {
             exemptCount++;
             exemptBytes += entry.bodyBytes();
         }
@@ -338,6 +350,7 @@ public final class Gate {
         while (in.hasRemaining()) {
             releases.add(new Release(in.getLong(), in.getLong(), in.getLong()));
         }
+        ttlExtension().restore(isClosed(), nowMillis);
         inheritedEnd = storage.nextPosition();
         add(new Release(heldFrom, inheritedEnd, nowMillis));
         ready.forEachHeld(this::restartTtl);

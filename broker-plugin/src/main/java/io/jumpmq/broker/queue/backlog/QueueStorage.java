@@ -26,6 +26,7 @@ public final class QueueStorage {
     private final MessageLog log;
     private final QueueOutput output;
     private final StateRecords states;
+    private final TtlExtension ttlExtension;
     private final PendingAnnotations annotations;
     private final SharedBodies sharedBodies;
     private final boolean isDurable;
@@ -62,6 +63,7 @@ public final class QueueStorage {
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
         this.states = new StateRecords(log, isDurable, this::newPosition, output.storedTimes());
+        this.ttlExtension = new TtlExtension(states);
     }
 
     public MessageLog log() {
@@ -70,6 +72,10 @@ public final class QueueStorage {
 
     public StateRecords states() {
         return states;
+    }
+
+    public TtlExtension ttlExtension() {
+        return ttlExtension;
     }
 
     public StoredTimes times() {

@@ -93,7 +93,7 @@ public final class HeadFeed implements Feed {
                 continue;
             }
             PagedSequence first = ready.nextToExpire(nowMillis, !deadLetters.isBehind());
-            if (first == null || first.headExpiresAtMillis() > nowMillis) {
+            if (first == null || expiryOf(first) > nowMillis) {
                 return;
             } else if (first.head() == null) {
                 load(first, true);
@@ -116,7 +116,11 @@ public final class HeadFeed implements Feed {
     @Override
     public long nextDeadline() {
         PagedSequence first = ready.nextToExpire(Long.MIN_VALUE, !deadLetters.isBehind());
-        return first == null ? QueueEntry.NEVER : first.headExpiresAtMillis();
+        return first == null ? QueueEntry.NEVER : expiryOf(first);
+    }
+
+    private long expiryOf(PagedSequence sequence) {
+        return gate.ttlExtension().applyTo(sequence.headExpiresAtMillis());
     }
 
     @Override

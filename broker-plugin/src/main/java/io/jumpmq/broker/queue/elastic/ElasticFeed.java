@@ -171,10 +171,10 @@ public final class ElasticFeed implements Feed {
         }
         BucketEntry head = oldest.head();
         if (head != null) {
-            return head.expiresAtMillis();
+            return gate.ttlExtension().applyTo(head.expiresAtMillis());
         }
         return loads.isIdle() && oldest.needsLoad() && !deadLetters.isBehind()
-                ? ready.parts().paging().expiresAtMillis(oldest.headPosition())
+                ? gate.ttlExtension().applyTo(ready.parts().paging().expiresAtMillis(oldest.headPosition()))
                 : QueueEntry.NEVER;
     }
 
@@ -325,9 +325,9 @@ public final class ElasticFeed implements Feed {
         return true;
     }
 
-    private static boolean hasExpired(MessageLine line, long nowMillis) {
+    private boolean hasExpired(MessageLine line, long nowMillis) {
         BucketEntry head = line.head();
-        return head != null && head.expiresAtMillis() <= nowMillis;
+        return head != null && gate.ttlExtension().applyTo(head.expiresAtMillis()) <= nowMillis;
     }
 
     /**

@@ -44,7 +44,10 @@ public enum StateSlot {
     LIMIT_EXEMPTION(14),
 
     /** Present while a queue of an ordered ring has never had a consumer. */
-    NO_CONSUMER_YET(15);
+    NO_CONSUMER_YET(15),
+
+    /** Since when a ring's wait has held messages, and until when it extends the TTL. */
+    TTL_EXTENSION(16, at -> true);
 
     /** The slot's number in stored records. It must not change. */
     final byte number;

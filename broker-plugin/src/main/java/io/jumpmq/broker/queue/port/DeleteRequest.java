@@ -22,6 +22,11 @@ public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained
         return new DeleteRequest(ifUnused, ifEmpty, ifEmpty || ifDrained, user);
     }
 
+    /** This request, with {@code ifEmpty} set. */
+    public DeleteRequest onlyIfEmpty() {
+        return new DeleteRequest(ifUnused, true, ifDrained, user);
+    }
+
     /**
      * Checks the request's conditions against a queue's state. Returns the result of a successful deletion, or the
      * refusal.

@@ -1,6 +1,7 @@
 package io.jumpmq.broker.queue.retry;
 
 import io.jumpmq.broker.queue.backlog.Backlog;
+import io.jumpmq.broker.queue.backlog.TtlExtension;
 import io.jumpmq.broker.queue.consumer.QueueConsumer;
 import io.jumpmq.broker.queue.log.QueueEntry;
 import io.jumpmq.broker.queue.log.StoredTimes;
@@ -33,6 +34,7 @@ final class KeyTable implements Suspects.Turns {
             Comparator.<KeyState>comparingLong(state -> state.pausedUntilMillis).thenComparingLong(state -> state.id);
 
     private final Backlog ready;
+    private final TtlExtension ttlExtension;
     private final PauseRecords pauses;
     private final KeyStates states;
     private final int maxUnpacked;
@@ -59,8 +61,9 @@ final class KeyTable implements Suspects.Turns {
     private int unpackable;
 
     /** @param maxUnpacked beyond this many scheduled keys, it packs some */
-    KeyTable(Backlog ready, PauseRecords pauses, KeyStates states, int maxUnpacked) {
+    KeyTable(Backlog ready, TtlExtension ttlExtension, PauseRecords pauses, KeyStates states, int maxUnpacked) {
         this.ready = ready;
+        this.ttlExtension = ttlExtension;
         this.pauses = pauses;
         this.states = states;
         this.maxUnpacked = maxUnpacked;
@@ -163,7 +166,7 @@ final class KeyTable implements Suspects.Turns {
 
     /** Delays a key for its message. No delay lasts beyond the message's expiry. */
     void delay(KeyState state, QueueEntry entry, long dueMillis) {
-        setDue(state, Math.min(dueMillis, entry.expiresAtMillis()));
+        setDue(state, Math.min(dueMillis, ttlExtension.applyTo(entry.expiresAtMillis())));
     }
 
     /** Lets a key wait for a time that a worker has chosen. Its message keeps its counts, but is no longer failing. */

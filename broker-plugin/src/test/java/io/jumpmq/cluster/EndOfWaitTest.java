@@ -1,0 +1,194 @@
+package io.jumpmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The TTL and the deletion of queue b lose no message because it has waited for a long job of queue a. */
+class EndOfWaitTest extends PartlyMovedRing {
+    private static final Map<String, Object> TTL = Map.of("x-message-ttl", 2_000);
+
+    private RingClient ofA;
+    private int published;
+
+    private void startWait(Map<String, Object> ofB) throws IOException {
+        declare(NOTHING, SINGLE_ACTIVE, ofB);
+        ofA = consume("a", 1);
+        publish("a", "b", "long job");
+        changeRing();
+    }
+
+    /** Publishes two messages in each second. Every other one has a key that has not moved. */
+    private void publishFor(int seconds, Runnable everyQuarterSecond) {
+        for (int quarter = 0; quarter < 4 * seconds; quarter++) {
+            if (quarter % 2 == 0) {
+                publisher.publish(keys(published % 2 == 0 ? "a" : "b", "b", 1).get(0), "m" + published++);
+            }
+            run(250);
+            everyQuarterSecond.run();
+        }
+    }
+
+    private static Runnable working(RingClient worker, List<String> processed) {
+        return () -> {
+            if (!worker.held().isEmpty()) {
+                processed.add(worker.ack());
+            }
+        };
+    }
+
+    private void assertAllArrived(List<String> processed) {
+        assertThat(processed)
+                .containsExactlyInAnyOrderElementsOf(IntStream.range(0, published)
+                        .mapToObj(number -> "m" + number)
+                        .toList());
+        assertThat(lostOrders()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void nothingExpiresWhileAWorkerCatchesUpAndTheTtlAppliesAfterwards(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        List<String> processed = new ArrayList<>();
+        Runnable worker = working(consume("b", 1), processed);
+        publishFor(40, worker);
+
+        ack(ofA, "long job");
+        publishFor(30, worker);
+
+        assertAllArrived(processed);
+        publish("b", "b", "running");
+        publish("b", "b", "expires");
+        run(2_100);
+        assertThat(ready("b")).isZero();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aRestartKeepsTheExtension(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        List<String> processed = new ArrayList<>();
+        publishFor(40, working(consume("b", 1), processed));
+        ack(ofA, "long job");
+        run(1_000);
+
+        crash();
+        publishFor(30, working(consume("b", 1), processed));
+
+        assertAllArrived(processed.stream().distinct().toList());
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void theTimeBeforeARestartCountsTowardsTheExtension(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        List<String> processed = new ArrayList<>();
+        publishFor(40, working(consume("b", 1), processed));
+        run(1_000);
+
+        crash();
+        Runnable worker = working(consume("b", 1), processed);
+        ack(consume("a", 1), "long job");
+        publishFor(30, worker);
+
+        assertAllArrived(processed.stream().distinct().toList());
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void theExtensionEndsAlthoughTheQueueNeverBecomesEmpty(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        consume("b", 1);
+        publishFor(3, () -> {});
+        ack(ofA, "long job");
+
+        publishFor(10, () -> {});
+        assertThat(ready("b")).isGreaterThan(6);
+        publishFor(55, () -> {});
+        assertThat(ready("b")).isBetween(3, 4);
+    }
+
+    private void hideAMessage() {
+        publish("a", "b", "hidden");
+        RingClient poller = connect();
+        poller.get("b");
+        run(100);
+        assertThat(poller.held()).isEmpty();
+    }
+
+    private boolean deletesB() {
+        connect().delete("b");
+        run(200);
+        return node.vhost().queue("b") == null;
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aQueueThatOnlyLooksEmptyIsNotDeletedUntilAClientHasFoundItsMessages(Map<String, Object> kind)
+            throws IOException {
+        startWait(kind);
+        hideAMessage();
+        publish("a", "b", "second");
+        publish("a", "b", "third");
+
+        assertThat(deletesB()).isFalse();
+        ack(ofA, "long job");
+        assertThat(deletesB()).isFalse();
+
+        ack(consume("b", 1), "hidden");
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aPurgeAllowsTheDeletion(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        hideAMessage();
+
+        connect().purge("b");
+        run(100);
+
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aQueueWhoseBacklogIsVisibleIsDeleted(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        hideAMessage();
+        publish("b", "b", "visible");
+
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void anUnboundQueueThatOnlyLookedEmptyDoesNotExpire(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, Map.of("x-expires", 20_000)));
+        hideAMessage();
+        command(RingCatalogCommands.setWeights(List.of("b"), queue -> 0));
+
+        pass(30);
+        ack(ofA, "long job");
+        pass(30);
+
+        ack(consume("b", 1), "hidden");
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aQueueThatIsStillBoundExpiresSoThatItsKeysMove(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, Map.of("x-expires", 20_000)));
+        hideAMessage();
+
+        pass(30);
+
+        assertThat(node.vhost().queue("b")).isNull();
+    }
+}
