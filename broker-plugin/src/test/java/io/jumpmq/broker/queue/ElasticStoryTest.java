@@ -50,6 +50,13 @@ class ElasticStoryTest {
         runUnderBacklogs(Seeds.from(1, 40));
     }
 
+    /** A due retry is on disk, while its tenant is at its rate and always has another message in memory. */
+    @Test
+    @Tag("slow")
+    void aLimitedTenantsRetryIsLoaded() {
+        new Seeds(820_096, 1).run(OvertakingStory::new);
+    }
+
     @Test
     @Tag("story")
     void onlyPoisonMessagesReachADeliveryLimitForOneSeed() {

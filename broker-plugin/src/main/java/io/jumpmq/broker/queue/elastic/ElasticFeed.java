@@ -248,10 +248,23 @@ public final class ElasticFeed implements Feed {
             while (serveNext(deliveries, nowMillis)) {
                 dropExpired(nowMillis);
             }
-        } while (!inherited.isSliceOver() && buckets.restraints().releaseOne(nowMillis));
+        } while (!inherited.isSliceOver() && releaseLane(nowMillis));
         ready.parts().paging().packParkedKeys();
         startLoad();
         consumers.endWaits(this);
+    }
+
+    /**
+     * Returns false if no restrained tenant may deliver. A load reads only for the lanes that are offered, and this one may be
+     * set aside again after one delivery. So its lines on disk must get their load now, or those in memory would starve them.
+     */
+    private boolean releaseLane(long nowMillis) {
+        Owner owner = buckets.restraints().releaseOne(nowMillis);
+        if (owner != null && owner.hasInMemory()) {
+            loads.supply(owner);
+            startLoad();
+        }
+        return owner != null;
     }
 
     private void startLoad() {

@@ -103,8 +103,8 @@ public final class TenantRestraints {
         return scheduled.isEmpty() ? QueueEntry.NEVER : scheduled.first().opensAtMillis;
     }
 
-    /** Offers the members one lane of a tenant that may deliver again. Returns false if there is none. */
-    public boolean releaseOne(long nowMillis) {
+    /** Offers the members one lane of a tenant that may deliver again. Returns its owner, or null if there is no such lane. */
+    public @Nullable Owner releaseOne(long nowMillis) {
         while (nextOpeningMillis() <= nowMillis) {
             Restrained own = scheduled.first();
             own.tenant.opens();
@@ -112,13 +112,14 @@ public final class TenantRestraints {
                 scheduled.remove(own);
                 own.isScheduled = false;
             } else if (own.tenant.opensAtMillis() <= nowMillis) {
-                own.tenant.waiting().element().release();
-                return true;
+                Lane lane = own.tenant.waiting().element();
+                lane.release();
+                return lane.owner();
             } else {
                 schedule(restrain(own.tenant, nowMillis));
             }
         }
-        return false;
+        return null;
     }
 
     /**

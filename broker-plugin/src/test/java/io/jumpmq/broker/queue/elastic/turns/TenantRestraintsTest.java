@@ -29,12 +29,12 @@ class TenantRestraintsTest {
         holdUntil(500, line);
         assertThat(test.owner.hasDeliverable()).isFalse();
         assertThat(restraints.nextDeadline()).isEqualTo(500);
-        assertThat(restraints.releaseOne(499)).isFalse();
+        assertThat(restraints.releaseOne(499)).isNull();
 
-        assertThat(restraints.releaseOne(500)).isTrue();
+        assertThat(restraints.releaseOne(500)).isNotNull();
 
         assertThat(test.owner.hasDeliverable()).isTrue();
-        assertThat(restraints.releaseOne(500)).isFalse();
+        assertThat(restraints.releaseOne(500)).isNull();
         assertThat(restraints.nextDeadline()).as("the next review").isEqualTo(1_000);
     }
 
@@ -43,10 +43,10 @@ class TenantRestraintsTest {
         Owner other = new Owner(test.turns);
         holdUntil(500, line, test.line(other, "b", 1, 1, true));
 
-        assertThat(restraints.releaseOne(500)).isTrue();
+        assertThat(restraints.releaseOne(500)).isNotNull();
         assertThat(List.of(test.owner.hasDeliverable(), other.hasDeliverable())).containsExactly(true, false);
 
-        assertThat(restraints.releaseOne(500)).isTrue();
+        assertThat(restraints.releaseOne(500)).isNotNull();
         assertThat(other.hasDeliverable()).isTrue();
     }
 
