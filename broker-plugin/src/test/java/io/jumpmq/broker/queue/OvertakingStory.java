@@ -286,8 +286,10 @@ final class OvertakingStory extends Story implements ConsumerEndpoint {
                 .orElseThrow();
         now = Math.max(now, Math.min(Math.min(reviewMillis, queue.nextDeadline()), worker.nextEndMillis()));
         if (queue.nextDeadline() <= now) {
+            long before = queue.counters().delivered();
             queue.tick(now);
-            require(queue.nextDeadline() > now, "a deadline has passed", now);
+            // A delivery can make room for a further due key, which then needs a tick of its own.
+            require(queue.nextDeadline() > now || queue.counters().delivered() > before, "a deadline has passed", now);
         } else if (reviewMillis <= now) {
             reviewMillis += REVIEW_MILLIS;
             queue.reviewConsumers(now);
