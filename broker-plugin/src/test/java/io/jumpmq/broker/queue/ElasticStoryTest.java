@@ -50,11 +50,15 @@ class ElasticStoryTest {
         runUnderBacklogs(Seeds.from(1, 40));
     }
 
-    /** A due retry is on disk, while its tenant is at its rate and always has another message in memory. */
-    @Test
+    /**
+     * In the first seed, a due retry is on disk, while its tenant is at its rate and always has another message in memory. In the
+     * second, a flood has a line in a bucket that the worker holds, while its older lines are in the pool.
+     */
     @Tag("slow")
-    void aLimitedTenantsRetryIsLoaded() {
-        new Seeds(820_096, 1).run(OvertakingStory::new);
+    @ParameterizedTest
+    @ValueSource(longs = {820_096, 821_215})
+    void nothingIsOvertakenInRareStates(long seed) {
+        new Seeds(seed, 1).run(OvertakingStory::new);
     }
 
     @Test

@@ -246,6 +246,14 @@ final class Lane {
         }
     }
 
+    /** Gives up a turn that the lane with its account may use in its place. It could otherwise stay first for ever. */
+    void followAccount() {
+        if (start < account.start) {
+            start = account.start;
+            update();
+        }
+    }
+
     /** See {@link MissedTurns#sample}. */
     long sampleMissedTurns() {
         return state == State.IDLE

@@ -174,6 +174,9 @@ public final class Turns {
         Lane lane = lane(first.lanes(byNewest).first());
         Lane twin = isFree ? lane.tenant().lanes().get(first == pool ? member : pool) : null;
         Lane other = twin != null && twin.isOffered() ? twin : lane;
+        if (other != lane) {
+            lane.followAccount();
+        }
         int line = lane.next(other, prefersNewest || lane.tenant().prefersNewest());
         return isFree && member.repeats(line) ? (first == pool ? lane : other).otherThan(line) : line;
     }
