@@ -21,6 +21,7 @@ import io.jumpmq.cluster.OfflineReplay;
 import io.jumpmq.release.AuthorWorkload;
 import io.jumpmq.release.ChangeWorkload;
 import io.jumpmq.release.ClockWorkload;
+import io.jumpmq.release.ContentWorkload;
 import io.jumpmq.release.InterventionWorkload;
 import io.jumpmq.release.KeyFeaturesWorkload;
 import io.jumpmq.release.LastingTransferWorkload;
@@ -80,7 +81,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * src/test/scripts/record-release} made them from a {@link io.jumpmq.release.ReleaseWorkload}, since 0.2.0 also a {@link
  * KeyFeaturesWorkload}, since 0.3.0 a {@link TransferWorkload}, since 0.4.0 a {@link TenantWorkload}, a {@link PauseWorkload}
  * and a {@link LastingTransferWorkload}, since 0.5.0 a {@link ChangeWorkload}, since 0.6.0 an {@link
- * InterventionWorkload}, and since 1.1.0 an {@link AuthorWorkload}; the JSON file beside each holds what that release read back.
+ * InterventionWorkload}, since 1.1.0 an {@link AuthorWorkload}, and since 2.0.0 a {@link ContentWorkload};
+ * the JSON file beside each holds what that release read back.
  *
  * <p>The fixtures of a {@link SegmentWorkload} and a {@link ClockWorkload} hold nothing else, and need no JSON file.
  */
@@ -325,6 +327,7 @@ class OldStoreTest {
             ChangeWorkload.fill(nodes);
             InterventionWorkload.fill(nodes);
             AuthorWorkload.fill(nodes);
+            ContentWorkload.fill(nodes);
         }
         assertPassesStoreCheck(directory);
         try (JumpMq broker = start(directory)) {
@@ -333,6 +336,7 @@ class OldStoreTest {
             assertHoldsChanges(NodeEndpoint.of(broker), expected);
             assertHoldsInterventions(NodeEndpoint.of(broker), expected);
             assertHoldsAuthors(NodeEndpoint.of(broker), expected);
+            assertHoldsContents(NodeEndpoint.of(broker), expected);
         }
     }
 
@@ -554,6 +558,9 @@ class OldStoreTest {
             if (expected.has("authors")) {
                 assertHoldsAuthors(NodeEndpoint.of(nodes.get(0)), expected);
             }
+            if (expected.has("contents")) {
+                assertHoldsContents(NodeEndpoint.of(nodes.get(0)), expected);
+            }
         }
     }
 
@@ -578,6 +585,10 @@ class OldStoreTest {
 
     private static void assertHoldsAuthors(NodeEndpoint node, JsonNode expected) throws Exception {
         assertContains(AuthorWorkload.observe(node), expected.required("authors"), "authors");
+    }
+
+    private static void assertHoldsContents(NodeEndpoint node, JsonNode expected) throws Exception {
+        assertContains(ContentWorkload.observe(node), expected.required("contents"), "contents");
     }
 
     /**

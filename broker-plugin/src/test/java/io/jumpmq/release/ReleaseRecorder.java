@@ -65,6 +65,7 @@ public final class ReleaseRecorder {
         ChangeWorkload.fill(nodes);
         InterventionWorkload.fill(nodes);
         AuthorWorkload.fill(nodes);
+        ContentWorkload.fill(nodes);
         ReleaseWorkload.delayMessages(holding.createChannel());
         CountDownLatch closed = new CountDownLatch(1);
         holding.addShutdownListener(cause -> closed.countDown());
@@ -102,6 +103,7 @@ public final class ReleaseRecorder {
         contents.set("changes", ChangeWorkload.observe(nodes.get(0)));
         contents.set("interventions", InterventionWorkload.observe(nodes.get(0)));
         contents.set("authors", AuthorWorkload.observe(nodes.get(0)));
+        contents.set("contents", ContentWorkload.observe(nodes.get(0)));
         NodeEndpoint.JSON.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), contents);
     }
 
