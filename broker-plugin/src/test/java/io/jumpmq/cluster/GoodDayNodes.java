@@ -160,6 +160,12 @@ final class GoodDayNodes implements AutoCloseable {
             member.drain(true);
             CompletableFuture<Boolean> handOver = member.clusterNode().awaitHandOver(10_000);
             cluster.await("the hand-over", 20_000, handOver::isDone);
+            if (member.equals(cluster.leader())) {
+                CompletableFuture<Void> transfer = member.cluster()
+                        .transferLeadership(
+                                cluster.nodes().get((index + 1) % size()).id());
+                cluster.await("the transfer of the catalog's leadership", 20_000, transfer::isDone);
+            }
             member.crash();
         }
         running.remove(index).api.close();
