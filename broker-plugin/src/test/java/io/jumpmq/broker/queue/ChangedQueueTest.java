@@ -162,6 +162,20 @@ class ChangedQueueTest {
     }
 
     @Test
+    void theNextLeaderAlsoLearnsOfADeliveryThatWasUnsettledAtTheChange() {
+        TimedWorkers changed = new TimedWorkers(TimedWorkers.rules(Balance.KEYS, false));
+        changed.handler = job -> {};
+        changed.publish("a");
+        long position = changed.log.kept.lastKey();
+        changed.join(1, 1);
+        changed.pass(10);
+
+        changed.change(ScriptedQueue.elastic().elastic(TimedWorkers.settings(Balance.KEYS, null, 1)));
+
+        assertThat(changed.queue.noteSeen()).isGreaterThanOrEqualTo(position);
+    }
+
+    @Test
     void aPurgeForgetsThem() {
         TimedWorkers changed = changeAfterOneDelivery(1);
 

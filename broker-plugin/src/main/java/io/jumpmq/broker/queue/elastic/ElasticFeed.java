@@ -105,6 +105,7 @@ public final class ElasticFeed implements Feed {
     public void takeOver(Feed replaced) {
         unacked.replaceAll(old -> {
             QueueEntry entry = ready.takeOver(old);
+            ready.markSeen(entry);
             held(entry, entry.consumer());
             earlier.held(entry.position());
             return entry;
