@@ -1,5 +1,6 @@
 package io.jumpmq.broker;
 
+import io.jumpmq.broker.catalog.CatalogFeature;
 import io.jumpmq.broker.catalog.Command;
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.ShovelBuffer;
@@ -45,6 +46,13 @@ public final class QueueDeleter {
         } else {
             from.submit(answer, reply(0, buffer.refusal("deleted")));
         }
+    }
+
+    /** As {@link #delete}, for an AMQP client. A node of 1.1.0 cannot read that request, and gets the plain one. */
+    public static void deleteForClient(
+            Broker broker, Loop from, QueueRecord queue, DeleteRequest request, Receiver<Reply> answer) {
+        boolean isKnown = broker.catalog().cluster().has(CatalogFeature.DEFAULT_ORDER);
+        delete(broker, from, queue, isKnown ? request.byClient() : request, answer);
     }
 
     /** As {@link #delete}, but the queue may be the buffer of a shovel. */

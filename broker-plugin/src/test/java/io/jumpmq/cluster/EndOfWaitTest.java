@@ -2,11 +2,14 @@ package io.jumpmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.jumpmq.broker.OperatorChannel;
+import io.jumpmq.broker.queue.port.DeleteRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -155,6 +158,17 @@ class EndOfWaitTest extends PartlyMovedRing {
         run(100);
 
         assertThat(deletesB()).isTrue();
+    }
+
+    @Test
+    void anOperatorCanDeleteItBecauseTheListsShowItsMessages() throws IOException {
+        startWait(NOTHING);
+        hideAMessage();
+
+        var answer = new OperatorChannel(node.broker()).delete(node.vhost().queue("b"), DeleteRequest.by("guest"));
+        run(200);
+
+        assertThat(answer).isCompletedWithValue(1);
     }
 
     @ParameterizedTest

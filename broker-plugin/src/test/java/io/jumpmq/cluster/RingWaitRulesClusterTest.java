@@ -73,6 +73,22 @@ class RingWaitRulesClusterTest extends ReplicationScenario {
         pass(1);
     }
 
+    @Test
+    void aClientOfAnotherNodeCannotDeleteAQueueThatOnlyLooksEmpty() throws IOException {
+        start("classic");
+        moveTo("b");
+        connect().consume("b", 1);
+        publish("old");
+        moveTo("a");
+        visitA();
+        publish("new");
+
+        connect().delete("a");
+        pass(1);
+
+        assertThat(stable.broker().vhost().queue("a")).isNotNull();
+    }
+
     private List<Cause> lostOrders() {
         return stable.broker().vhost().ringWaits().lostOrders(RING).stream()
                 .map(LostOrder::cause)

@@ -108,7 +108,7 @@ final class QueueDeletion {
                 : request;
     }
 
-    /** Deletes the queue if the request's conditions hold, and it does not merely look empty because of a ring's wait. */
+    /** Deletes the queue if the request's conditions hold. A client cannot delete one that only looks empty. */
     void request(DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
         afterDeadLetters(
                 LOAD_TIMEOUT_MILLIS, () -> decide(request, answer), () -> answer.receive(new QueueReply.NotLeader<>()));
@@ -132,7 +132,7 @@ final class QueueDeletion {
             answer.receive(new QueueReply.Unreachable<>());
             return;
         }
-        DeleteRequest guarded = core.clients().mayBeMisled() ? request.onlyIfEmpty() : request;
+        DeleteRequest guarded = request.isByClient() && core.clients().mayBeMisled() ? request.onlyIfEmpty() : request;
         DeleteResult result =
                 protectingDeliveries(guarded).check(core.stat(), core.unacknowledged(), queue.move() != null);
         if (result.status() != Status.DELETED) {

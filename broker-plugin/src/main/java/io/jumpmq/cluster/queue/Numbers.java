@@ -100,7 +100,8 @@ record Numbers<E extends Enum<E>>(List<E> values) {
             Order.RELAY,
             Order.REQUEST,
             Order.RECEIPT,
-            Order.RESUME_WITH_LOOPS));
+            Order.RESUME_WITH_LOOPS,
+            Order.DELETE_FOR_CLIENT));
 
     static final Numbers<Report> REPORTS = new Numbers<>(List.of(
             Report.RETIRED,

@@ -48,5 +48,7 @@ enum Order {
     /** Carries a worker's request to the node that its receipt names, and is answered with its result. */
     RECEIPT,
     /** Like {@link #RESUME}, preceded by the loops for which the leader must wait. Without them, it waits for all. */
-    RESUME_WITH_LOOPS
+    RESUME_WITH_LOOPS,
+    /** Like {@link #DELETE}, at the request of an AMQP client. */
+    DELETE_FOR_CLIENT
 }

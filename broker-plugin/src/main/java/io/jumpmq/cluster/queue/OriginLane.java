@@ -240,7 +240,7 @@ final class OriginLane implements LaneHandler {
     }
 
     void delete(long queue, DeleteRequest request, Receiver<QueueReply<DeleteResult>> answer) {
-        ByteBuf out = begin(Order.DELETE, queue);
+        ByteBuf out = begin(request.isByClient() ? Order.DELETE_FOR_CLIENT : Order.DELETE, queue);
         DeletionCodec.write(out, request);
         endRequest(out, answer, DeletionCodec::readResult);
     }

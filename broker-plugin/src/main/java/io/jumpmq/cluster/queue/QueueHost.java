@@ -318,11 +318,8 @@ final class QueueHost implements LaneHandler {
             case UNSUBSCRIBE -> deliveries.unsubscribe(in);
             case CLOSE -> deliveries.close(queue(id), ConsumerExit.LEFT, in);
             case INTERRUPT -> deliveries.close(queue(id), ConsumerExit.INTERRUPTED, in);
-            case DELETE -> {
-                DeleteRequest request = DeletionCodec.readRequest(in);
-                long requestId = in.readLong();
-                queue(id).delete(loop, request, reply -> outbox.answer(requestId, reply, DeletionCodec::write));
-            }
+            case DELETE -> delete(id, DeletionCodec.readRequest(in), in.readLong());
+            case DELETE_FOR_CLIENT -> delete(id, DeletionCodec.readRequest(in).byClient(), in.readLong());
             case GET -> deliveries.get(id, queue(id), in);
             case RELAY -> relay(in);
             case PURGE -> {
@@ -361,6 +358,10 @@ final class QueueHost implements LaneHandler {
                 attached(id).checkpoint(loop, reply -> outbox.answer(requestId, reply, ByteBuf::writeLong));
             }
         }
+    }
+
+    private void delete(long id, DeleteRequest request, long requestId) {
+        queue(id).delete(loop, request, reply -> outbox.answer(requestId, reply, DeletionCodec::write));
     }
 
     private void relay(ByteBuf in) {

@@ -289,7 +289,7 @@ final class ChannelTopology {
         queue.requireAccess(connection.context().id());
         DeleteRequest request = new DeleteRequest(
                 delete.ifUnused(), delete.ifEmpty(), false, connection.user().name());
-        QueueDeleter.delete(
+        QueueDeleter.deleteForClient(
                 connection.context().broker(),
                 channel.loop(),
                 queue,

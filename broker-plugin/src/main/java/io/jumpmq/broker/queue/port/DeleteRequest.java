@@ -10,8 +10,14 @@ import io.jumpmq.broker.queue.stats.QueueStat;
  * @param ifEmpty only if no message is ready or waits to be dead-lettered
  * @param ifDrained only if it is empty and no delivery waits for its acknowledgement
  * @param user the user who requests the deletion
+ * @param isByClient whether an AMQP client requests it. Unlike an operator, a client may know only what the queue has delivered
  */
-public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained, String user) {
+public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained, String user, boolean isByClient) {
+    /** A request of an operator or of the broker. */
+    public DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained, String user) {
+        this(ifUnused, ifEmpty, ifDrained, user, false);
+    }
+
     /** A request without conditions. */
     public static DeleteRequest by(String user) {
         return new DeleteRequest(false, false, false, user);
@@ -19,12 +25,17 @@ public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained
 
     /** This request, with {@code ifEmpty} also counting unacknowledged deliveries. */
     public DeleteRequest countingDeliveries() {
-        return new DeleteRequest(ifUnused, ifEmpty, ifEmpty || ifDrained, user);
+        return new DeleteRequest(ifUnused, ifEmpty, ifEmpty || ifDrained, user, isByClient);
     }
 
     /** This request, with {@code ifEmpty} set. */
     public DeleteRequest onlyIfEmpty() {
-        return new DeleteRequest(ifUnused, true, ifDrained, user);
+        return new DeleteRequest(ifUnused, true, ifDrained, user, isByClient);
+    }
+
+    /** This request, made by a client. */
+    public DeleteRequest byClient() {
+        return new DeleteRequest(ifUnused, ifEmpty, ifDrained, user, true);
     }
 
     /**

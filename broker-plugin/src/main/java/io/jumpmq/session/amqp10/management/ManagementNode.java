@@ -235,7 +235,7 @@ public final class ManagementNode {
             return;
         }
         queue.requireAccess(context.id());
-        QueueDeleter.delete(
+        QueueDeleter.deleteForClient(
                 context.broker(),
                 context.loop(),
                 queue,
