@@ -370,12 +370,6 @@
             </configurationFile>
           </newVersions>
           <parameter>
-            <!-- The changelog gives the upgrade step for each of these. -->
-            <excludes>
-              <exclude>io.jumpmq.store.StoreSettings#StoreSettings(long,java.time.Duration,long,long)</exclude>
-              <exclude>io.jumpmq.session.ConnectionSettings#ConnectionSettings(int,int,int,long,long)</exclude>
-              <exclude>io.jumpmq.session.ConnectionSettings#ConnectionSettings(int,int,int,long,long,long,long,boolean)</exclude>
-            </excludes>
             <onlyModified>true</onlyModified>
             <onlyBinaryIncompatible>true</onlyBinaryIncompatible>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
@@ -395,7 +389,7 @@
             <configuration>
               <oldVersion>
                 <file>
-                  <path>${project.basedir}/src/test/resources/releases/1.1.0-api.jar</path>
+                  <path>${project.basedir}/src/test/resources/releases/2.0.0-api.jar</path>
                 </file>
               </oldVersion>
             </configuration>
