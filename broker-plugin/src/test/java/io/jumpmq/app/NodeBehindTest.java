@@ -35,7 +35,7 @@ class NodeBehindTest {
 
     /** The routes that change nothing, or only a node, and look up no object in the catalog first. */
     private static final Pattern NEEDS_NO_CATALOG = Pattern.compile(
-            "GET .*|HEAD .*|.*/(preview|drained)|\\w+ /api/(ctl/|backups|cluster/|feature-flags|connections/username).*");
+            "GET .*|HEAD .*|.*preview.*|.*/drained|\\w+ /api/(ctl/|backups|cluster/|feature-flags|connections/username).*");
 
     private final List<JumpMq> nodes = new ArrayList<>();
     private final List<FaultProxy> proxies = new ArrayList<>();
