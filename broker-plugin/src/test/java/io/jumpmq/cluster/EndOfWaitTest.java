@@ -160,6 +160,32 @@ class EndOfWaitTest extends PartlyMovedRing {
         assertThat(deletesB()).isTrue();
     }
 
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aConsumerThatGetsNothingProtectsTheMessagesAlsoAfterItHasLeft(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        RingClient idle = consume("b", 1);
+        publish("a", "b", "hidden");
+        assertThat(deletesB()).isFalse();
+
+        idle.close();
+        run(100);
+        ack(ofA, "long job");
+
+        assertThat(deletesB()).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aQueueAtWhichNoClientHasLookedDuringTheWaitIsDeleted(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        connect().get("b");
+        run(100);
+        publish("a", "b", "hidden");
+
+        assertThat(deletesB()).isTrue();
+    }
+
     @Test
     void anOperatorCanDeleteItBecauseTheListsShowItsMessages() throws IOException {
         startWait(NOTHING);
@@ -175,7 +201,9 @@ class EndOfWaitTest extends PartlyMovedRing {
     @MethodSource("kinds")
     void aQueueWhoseBacklogIsVisibleIsDeleted(Map<String, Object> kind) throws IOException {
         startWait(kind);
-        hideAMessage();
+        consume("b", 1);
+        publish("a", "b", "hidden");
+        publish("b", "b", "running");
         publish("b", "b", "visible");
 
         assertThat(deletesB()).isTrue();

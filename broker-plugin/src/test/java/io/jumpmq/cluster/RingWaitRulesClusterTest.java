@@ -80,7 +80,7 @@ class RingWaitRulesClusterTest extends ReplicationScenario {
         connect().consume("b", 1);
         publish("old");
         moveTo("a");
-        visitA();
+        connect().consume("a", 1);
         publish("new");
 
         connect().delete("a");

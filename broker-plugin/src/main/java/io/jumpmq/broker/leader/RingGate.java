@@ -188,16 +188,13 @@ final class RingGate {
         long before = unknownFrom;
         unknownFrom = barriers.positionOf(followedEpoch + 1);
         long now = leader.loop().nowMillis();
-        boolean isReleasing = unknownFrom > before || !ended.isEmpty();
-        if (isReleasing) {
-            core.clients().noteRelease();
-        }
         if (unknownFrom != before) {
             gate.moveTo(unknownFrom, core.oldestPosition(), now);
         }
         if (!ended.isEmpty()) {
             gate.release(ended, core.oldestPosition(), now);
         }
+        boolean isReleasing = unknownFrom > before || !ended.isEmpty();
         if (isReleasing) {
             gate.ttlExtension().released(core.clients().servedMillis(now) > 0, gate.isClosed(), now);
         }

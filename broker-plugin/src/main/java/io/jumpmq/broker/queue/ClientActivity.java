@@ -73,29 +73,28 @@ public final class ClientActivity {
         return assembly.parts().storage().states().get(StateSlot.NO_CONSUMER_YET).length > 0;
     }
 
-    /** Call it before the queue's gate releases messages. */
-    public void noteRelease() {
-        if (offersNothing()) {
+    /** Call it after a get that has found nothing, and before a consumer leaves. */
+    void stoppedLooking() {
+        if (isAllHidden()) {
             hiddenEnd = assembly.parts().storage().nextPosition();
             finishedWhileHidden = finished();
         }
     }
 
     /**
-     * Whether a client may take the queue for empty, because a ring's wait has hidden its ready messages. That lasts beyond the wait,
-     * until a client has finished another message.
+     * Whether a client may take the queue for empty, because it has looked while a ring's wait hid all ready messages. That lasts
+     * beyond the wait, until a client has finished another message.
      */
     public boolean mayBeMisled() {
         QueueParts parts = assembly.parts();
-        return (parts.gate().isClosed() && offersNothing())
+        return (parts.consumers().count() > 0 && isAllHidden())
                 || (finished() == finishedWhileHidden && parts.ready().firstPosition() < hiddenEnd);
     }
 
-    /** Whether the queue has had a client, and has ready messages of which it can deliver none. */
-    private boolean offersNothing() {
+    private boolean isAllHidden() {
         QueueParts parts = assembly.parts();
-        return parts.ready().count() > 0
-                && !hasNeverHadConsumer()
+        return parts.gate().isClosed()
+                && parts.ready().count() > 0
                 && parts.gate().holds(new UnfinishedMessages(parts).firstReadyPosition());
     }
 

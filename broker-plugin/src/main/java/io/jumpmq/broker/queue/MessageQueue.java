@@ -196,7 +196,11 @@ public final class MessageQueue {
      */
     public @Nullable Delivery get(boolean noAck, long nowMillis) {
         clients.polled(nowMillis);
-        return fetch(Recipient.GET, noAck, nowMillis);
+        Delivery delivery = fetch(Recipient.GET, noAck, nowMillis);
+        if (delivery == null) {
+            clients.stoppedLooking();
+        }
+        return delivery;
     }
 
     /** As {@link #get}, for the queue's retirement, which is no sign that a client is there. */
@@ -319,6 +323,7 @@ public final class MessageQueue {
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
         shovels.left(List.of(consumer));
+        clients.stoppedLooking();
         parts.retries().cancelled(consumer, nowMillis);
         if (consumers.remove(List.of(consumer), false)) {
             consumersLeft(nowMillis);
@@ -336,6 +341,9 @@ public final class MessageQueue {
     /** As {@link #remove(List, List, long)}, but it leaves the requeue to the caller, who applies it in slices. */
     public Settling removing(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         shovels.left(leaving);
+        if (!leaving.isEmpty()) {
+            clients.stoppedLooking();
+        }
         LongConsumer atEnd = consumers.remove(leaving, true) ? this::consumersLeft : endMillis -> {};
         return new Settling(
                 deliveries, Settlement.DEPARTURE, unacknowledged, settings(), deliveryLimit(), nowMillis, atEnd);
