@@ -25,8 +25,7 @@ public final class ClientActivity {
     private long sampled;
     private long stalledSinceMillis = QueueEntry.NEVER;
 
-    // The queue's next position, and the result of finished(), when the gate last released messages that were all it
-    // had.
+    // The queue's next position, and the result of finished(), when a client last found all messages hidden.
     private long hiddenEnd;
     private long finishedWhileHidden;
 
