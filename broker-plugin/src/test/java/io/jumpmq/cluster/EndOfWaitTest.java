@@ -117,6 +117,23 @@ class EndOfWaitTest extends PartlyMovedRing {
         assertThat(ready("b")).isBetween(3, 4);
     }
 
+    @Test
+    void aMessageWithATtlOfZeroIsKeptBehindThoseThatHaveWaited() throws IOException {
+        declare(Map.of("x-ordered", true), SINGLE_ACTIVE, Map.of("x-message-ttl", 0));
+        ofA = consume("a", 1);
+        RingClient ofB = consume("b", 1);
+        publish("a", "b", "long job");
+        changeRing();
+        publish("a", "b", "first");
+        publish("a", "b", "second");
+        run(5_000);
+        ack(ofA, "long job");
+
+        publish("b", "b", "behind them");
+
+        List.of("first", "second", "behind them").forEach(body -> ack(ofB, body));
+    }
+
     private void hideAMessage() {
         publish("a", "b", "hidden");
         RingClient poller = connect();
@@ -145,6 +162,60 @@ class EndOfWaitTest extends PartlyMovedRing {
         assertThat(deletesB()).isFalse();
 
         ack(consume("b", 1), "hidden");
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aRestartDuringTheWaitDoesNotAllowTheDeletion(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        hideAMessage();
+
+        crash();
+
+        assertThat(deletesB()).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aRestartAfterTheWaitDoesNotAllowTheDeletionUntilAClientHasFoundTheMessages(Map<String, Object> kind)
+            throws IOException {
+        startWait(kind);
+        hideAMessage();
+        publish("a", "b", "second");
+        ack(ofA, "long job");
+        run(1_000);
+
+        crash();
+
+        assertThat(deletesB()).isFalse();
+        ack(consume("b", 1), "hidden");
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void afterARestartAQueueWithOnlyLaterMessagesIsDeleted(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        hideAMessage();
+        ack(ofA, "long job");
+        ack(consume("b", 1), "hidden");
+        publish("a", "b", "later");
+        run(1_000);
+
+        crash();
+
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void afterARestartAQueueThatNoClientHasUsedIsDeleted(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        publish("a", "b", "hidden");
+
+        crash();
+
         assertThat(deletesB()).isTrue();
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,6 +48,18 @@ class ShortLivedQueuesTest extends SimulatedRing {
         ack(losing, "old");
 
         ack(joining, "new");
+    }
+
+    @Test
+    void anUnboundAutoDeleteQueueKeepsTheMessagesThatItsConsumerCouldNotSee() throws IOException {
+        joinDuringBacklog(Map.of("x-ordered", true), false);
+        command(RingCatalogCommands.moveTo(QUEUES.subList(0, 2), "a"));
+
+        joining.close();
+        run(100);
+        ack(losing, "old");
+
+        ack(consume("b"), "new");
     }
 
     @ParameterizedTest

@@ -183,9 +183,9 @@ final class QueueDeletion {
 
     private void deleteUnused(UnusedReason reason, Runnable then) {
         boolean hasExpired = reason == UnusedReason.EXPIRED;
-        if (!isOpen() || !core.isUnused(reason) || (hasExpired ? !mayExpire() : wasLeftTooEarly())) {
+        if (!isOpen() || !core.isUnused(reason) || (hasExpired && !mayExpire())) {
             then.run();
-        } else if (hasExpired && (hasBacklogToMove() || wasLeftTooEarly())) {
+        } else if (wasLeftTooEarly() || (hasExpired && hasBacklogToMove())) {
             // Restart x-expires in a later turn, because the core may be the caller.
             mailbox.schedule(() -> core.touch(ownerLoop.nowMillis()), RETRY_MILLIS);
             then.run();

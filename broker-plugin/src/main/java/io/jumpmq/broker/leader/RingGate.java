@@ -79,6 +79,7 @@ final class RingGate {
             moveGate(vhost);
         }
         gate.restore(core.states().get(StateSlot.GATE), leader.loop().nowMillis());
+        core.clients().restore();
         leader.mailbox().run(this::followEpoch);
     }
 

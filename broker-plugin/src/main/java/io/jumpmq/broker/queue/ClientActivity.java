@@ -75,9 +75,23 @@ public final class ClientActivity {
     /** Call it after a get that has found nothing, and before a consumer leaves. */
     void stoppedLooking() {
         if (isAllHidden()) {
-            hiddenEnd = assembly.parts().storage().nextPosition();
-            finishedWhileHidden = finished();
+            noteHidden();
         }
+    }
+
+    /**
+     * Call it once a new leader has restored the gate. The log does not say what clients have seen, so if the queue has messages
+     * that may have waited, this presumes that a client has looked meanwhile.
+     */
+    public void restore() {
+        if (!hasNeverHadConsumer() && assembly.parts().gate().hasReleased()) {
+            noteHidden();
+        }
+    }
+
+    private void noteHidden() {
+        hiddenEnd = assembly.parts().storage().nextPosition();
+        finishedWhileHidden = finished();
     }
 
     /**

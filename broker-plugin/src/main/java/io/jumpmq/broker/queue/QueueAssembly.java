@@ -136,8 +136,8 @@ final class QueueAssembly {
     }
 
     private QueueParts connect(QueueSettings settings, Backlog ready, Feed feed) {
-        Retries retries =
-                new Retries(name, settings, ready, storage, consumers::resume, consumers, new Later(), output);
+        Retries retries = new Retries(
+                name, settings, ready, storage, gate.ttlExtension(), consumers::resume, consumers, new Later(), output);
         HangDetector hangs = ready instanceof BucketBacklog buckets
                 ? new ElasticHangs(buckets, unacked, retries, settings)
                 : new PlainHangs(ready, unacked, retries, settings);

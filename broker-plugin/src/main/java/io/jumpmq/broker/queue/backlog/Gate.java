@@ -53,6 +53,7 @@ public final class Gate {
     }
 
     private final QueueStorage storage;
+    private final TtlExtension ttlExtension;
 
     /** The releases whose messages may still be in the queue, the oldest first. */
     private final ArrayDeque<Release> releases = new ArrayDeque<>(0);
@@ -84,6 +85,7 @@ public final class Gate {
         this.limits = new QueueLimits(settings);
         this.ready = ready;
         this.storage = storage;
+        this.ttlExtension = new TtlExtension(storage.states());
         storage.afterLoad(this::restartTtl);
     }
 
@@ -224,7 +226,7 @@ public final class Gate {
     }
 
     public TtlExtension ttlExtension() {
-        return storage.ttlExtension();
+        return ttlExtension;
     }
 
     /**
@@ -248,11 +250,11 @@ public final class Gate {
     public void arriving(QueueEntry entry, boolean isMoved, long nowMillis) {
         shrinkExemption();
         if (ready.count() == 0) {
-            ttlExtension().caughtUp(nowMillis);
+            ttlExtension.caughtUp(nowMillis);
         }
         boolean isHeld = holds(entry);
         if (isHeld) {
-            ttlExtension().held(nowMillis);
+            ttlExtension.held(nowMillis);
         }
         if (isHeld || (isMoved && limits.mayDrop())) {
             exemptCount++;
@@ -319,7 +321,8 @@ public final class Gate {
         assert exemptCount > 0 || exemptBytes == 0 : exemptBytes + " exempt bytes belong to no message";
     }
 
-    private boolean hasReleased() {
+    /** Whether a ready message may be one that the gate has released, or that it has held under an earlier leader. */
+    public boolean hasReleased() {
         return releases.stream().anyMatch(release -> ready.firstPosition() < release.end);
     }
 
@@ -350,7 +353,7 @@ public final class Gate {
         while (in.hasRemaining()) {
             releases.add(new Release(in.getLong(), in.getLong(), in.getLong()));
         }
-        ttlExtension().restore(isClosed(), nowMillis);
+        ttlExtension.restore(isClosed(), nowMillis);
         inheritedEnd = storage.nextPosition();
         add(new Release(heldFrom, inheritedEnd, nowMillis));
         ready.forEachHeld(this::restartTtl);

@@ -26,7 +26,6 @@ public final class QueueStorage {
     private final MessageLog log;
     private final QueueOutput output;
     private final StateRecords states;
-    private final TtlExtension ttlExtension;
     private final PendingAnnotations annotations;
     private final SharedBodies sharedBodies;
     private final boolean isDurable;
@@ -63,7 +62,6 @@ public final class QueueStorage {
         this.isQuorum = settings.quorum();
         this.hasPriorities = settings.maxPriority() > 0;
         this.states = new StateRecords(log, isDurable, this::newPosition, output.storedTimes());
-        this.ttlExtension = new TtlExtension(states);
     }
 
     public MessageLog log() {
@@ -72,10 +70,6 @@ public final class QueueStorage {
 
     public StateRecords states() {
         return states;
-    }
-
-    public TtlExtension ttlExtension() {
-        return ttlExtension;
     }
 
     public StoredTimes times() {
