@@ -4,8 +4,10 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -43,6 +45,22 @@ record Topology(String exchange, String type, int queues) {
                     channel.queueDeclare(queue(number), true, false, false, arguments);
                     channel.queueBind(queue(number), exchange, queues == 1 ? queue(1) : "1");
                 }
+            }
+        }
+    }
+
+    /**
+     * Declares classic queues on one node in a shuffled order, without binding them. JumpMQ gives both queues and connections to
+     * its event loops in turn. In the order of their consumers, either all queues or none would share a loop with their consumer,
+     * depending on the number of earlier connections, and the first case is twice as fast as the second.
+     */
+    void declareShuffled(Broker broker) throws IOException, TimeoutException {
+        List<String> names = names();
+        Collections.shuffle(names, new Random(1));
+        try (Connection connection = broker.node(1).connect()) {
+            Channel channel = connection.createChannel();
+            for (String queue : names) {
+                channel.queueDeclare(queue, true, false, false, Map.of());
             }
         }
     }

@@ -25,6 +25,7 @@ interface Workload {
             Client client, int queues, String options, int warmUpSeconds, int seconds, Figure... figures) {
         return broker -> {
             Topology topology = new Topology(queues);
+            topology.declareShuffled(broker);
             topology.declare(broker, Map.of());
             Map<Figure, Double> result = Window.measure(broker, client, topology, options, warmUpSeconds, seconds)
                     .figures(figures);
