@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /** Collects the failures that brokers log in the tests' own JVM, and the exceptions that end a thread. Thread-safe. */
@@ -17,6 +18,9 @@ final class InProcessLog extends UnsynchronizedAppenderBase<ILoggingEvent> imple
     /** The clients that tests use. Their errors are not the broker's. */
     private static final List<String> CLIENTS =
             List.of("com.rabbitmq.", "org.apache.qpid.jms.", "org.springframework.");
+
+    /** RabbitMQ's AMQP 1.0 client, which no broker uses. When it is closed, it interrupts its own tasks, and those throw. */
+    private static final String AMQP_10_CLIENT = "com.rabbitmq.client.amqp.";
 
     private final Queue<LoggedFailure> failures = new ConcurrentLinkedQueue<>();
 
@@ -28,9 +32,19 @@ final class InProcessLog extends UnsynchronizedAppenderBase<ILoggingEvent> imple
         InProcessLog log = new InProcessLog();
         context.addListener(log);
         log.onReset(context);
-        Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->
-                LoggerFactory.getLogger("threads").error("Uncaught exception in thread {}", thread.getName(), failure));
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> LoggerFactory.getLogger(loggerOf(failure))
+                .error("Uncaught exception in thread {}", thread.getName(), failure));
         return log;
+    }
+
+    /** An exception counts as the client's if its stack has only the client's code and the JDK's. */
+    private static String loggerOf(Throwable uncaught) {
+        List<String> classes = Stream.of(uncaught.getStackTrace())
+                .map(StackTraceElement::getClassName)
+                .filter(name -> !name.startsWith("java."))
+                .toList();
+        boolean isClients = !classes.isEmpty() && classes.stream().allMatch(name -> name.startsWith(AMQP_10_CLIENT));
+        return isClients ? classes.get(0) : "threads";
     }
 
     /** The failures since the last call. */

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -51,6 +52,30 @@ class LogCheckTest {
         thread.join();
 
         assertThatTheCheckReports("IllegalStateException: a defect");
+    }
+
+    @Test
+    void anExceptionThatEndsAThreadOfTheAmqp10ClientFailsATestOnlyIfOtherCodeTookPart() throws InterruptedException {
+        String client = "com.rabbitmq.client.amqp.impl.EventLoop";
+        endThreadIn(client, "java.lang.Thread");
+        LogCheck.verify();
+
+        endThreadIn(client, "io.jumpmq.Some", "java.lang.Thread");
+        assertThatTheCheckReports("IllegalStateException: a defect");
+        endThreadIn("java.lang.Thread");
+        assertThatTheCheckReports("IllegalStateException: a defect");
+    }
+
+    private static void endThreadIn(String... classes) throws InterruptedException {
+        IllegalStateException failure = new IllegalStateException("a defect");
+        failure.setStackTrace(Stream.of(classes)
+                .map(name -> new StackTraceElement(name, "run", null, -1))
+                .toArray(StackTraceElement[]::new));
+        Thread thread = new Thread(() -> {
+            throw failure;
+        });
+        thread.start();
+        thread.join();
     }
 
     @Test
