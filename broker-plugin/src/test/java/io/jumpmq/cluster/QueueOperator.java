@@ -24,6 +24,8 @@ import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.port.QueueReply;
 import io.jumpmq.broker.queue.port.Redrive;
 import io.jumpmq.broker.queue.port.Settlement;
+import io.jumpmq.broker.queue.stats.ElasticFigures;
+import io.jumpmq.broker.queue.stats.KeyChangeFigures;
 import io.jumpmq.broker.queue.stored.LogListener.Stored;
 import io.jumpmq.broker.redrive.ReturnRoute;
 import io.jumpmq.simulation.EventCounts;
@@ -158,6 +160,16 @@ final class QueueOperator {
         ClusteredNode node = cluster.node(record.leaderNode().node());
         QueueLeader leader = node.hasBegun() ? leaderOn(node, record) : null;
         return leader != null && leader.pausePeriod() == null;
+    }
+
+    /** Whether a queue's leader still sorts the backlog from before a change of the key or tenant. */
+    boolean isSorting(ClusteredNode asked, String queue) {
+        QueueRecord record = record(asked, queue);
+        ClusteredNode node = cluster.node(record.leaderNode().node());
+        QueueLeader leader = node.hasBegun() ? leaderOn(node, record) : null;
+        ElasticFigures figures = leader == null ? null : leader.elasticFigures();
+        KeyChangeFigures change = figures == null ? null : figures.keyChange();
+        return change != null && change.unsortedMessages() > 0;
     }
 
     /** Waits for a condition, while consumers work and an operator resumes paused keys and queues. */

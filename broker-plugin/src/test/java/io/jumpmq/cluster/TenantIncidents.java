@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -96,6 +97,12 @@ final class TenantIncidents {
         clients.idle(25); // Lets the queue's leader apply it.
     }
 
+    private void awaitIfNeeded(String what, BooleanSupplier condition) {
+        if (!condition.getAsBoolean()) {
+            standard.await(what, condition);
+        }
+    }
+
     private void removeLimits() throws IOException {
         standard.setPolicy(standard.recover(), Map.of("tenant-max-length", 1_000_000));
     }
@@ -174,7 +181,11 @@ final class TenantIncidents {
 
     /** Keeps the consumers busy until the suspected tenant crashes one again. That must interrupt no other tenant's message. */
     private void serveOthersThroughTrial(ClusteredNode node) {
-        clients.idle(25); // Lets the deliveries from before the suspicion end.
+        clients.idle(25); // Lets the deliveries from before the suspicion arrive. A busy consumer may then keep one for
+        // seconds.
+        awaitIfNeeded(
+                "no consumer holds a message of the tenant",
+                () -> clients.heldFrom(STANDARD).stream().noneMatch(this::isOwn));
         ClusteredNode leader = standard.leaderAccordingTo(node);
         long crashes = counts.of(WorkClients.TENANT_CRASHES);
         List<Job> others = new ArrayList<>();
@@ -193,6 +204,8 @@ final class TenantIncidents {
 
     /** An operator pauses the tenant and limits its length. That must outlast the leader. Then it is resumed, perhaps purged. */
     private void pause(ClusteredNode node) throws IOException {
+        // Unsorted messages do not count towards their tenant's limit.
+        awaitIfNeeded("the backlog is sorted", () -> !queues.isSorting(node, STANDARD));
         override(node, Rule.MAX_LENGTH, MAX_LENGTH);
         override(node, Rule.PAUSE, Long.MAX_VALUE);
         forbid(this::isOwn, "its tenant is paused");
