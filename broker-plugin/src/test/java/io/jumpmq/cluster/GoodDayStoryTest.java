@@ -40,6 +40,7 @@ class GoodDayStoryTest {
 
     @Test
     @Tag("story")
+    @Tag("slow")
     void theWaitsOfARingHarmNoApplicationThatHasAskedForNothing() {
         Seeds.from(1, 2).run(GoodDayStory::ofRingChanges, counts -> {
             for (OrdinaryApplication row : OrdinaryApplication.ON_CHANGING_RINGS) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ class ExcludedLibrariesTest {
     }
 
     @Test
+    @Tag("slow")
     void aBrokerServesAmqpWithoutTheHttpLibraries(@TempDir Path folder) throws Exception {
         assertThat(runWithout(EXCLUDED, "undertow", folder, 0)).contains("frame type 1");
     }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An export is edited and imported. Its ring {@code x} has the queues a, b and c, with a history that matters. */
@@ -412,6 +413,7 @@ class EditedRingImportTest extends BrokerScene {
 
     /** Either the import restores the empty ring before the bind, or it starts again and applies only its bindings. */
     @Test
+    @Tag("slow")
     void anImportDoesNotUndoAConcurrentBind() {
         api.put("queues/%2F/z", "{}").expect(201);
         for (int round = 0; round < 60; round++) {

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -126,6 +127,7 @@ class RingApiTest {
 
     /** A reader sees either the old or the new weights while they change. */
     @Test
+    @Tag("slow")
     void aChangeOfSeveralWeightsIsAtomicForReaders() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":1}}");
         AtomicBoolean done = new AtomicBoolean();
@@ -196,6 +198,7 @@ class RingApiTest {
 
     /** The response describes only the requested change, whatever clients do to the ring at the same time. */
     @Test
+    @Tag("slow")
     void concurrentChangesAreNotInTheResponse() throws Exception {
         set("{\"weights\":{\"q1\":1,\"q2\":3}}");
         AtomicBoolean done = new AtomicBoolean();

@@ -326,6 +326,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
+    @Tag("slow")
     void aRecoveryThatIsInterruptedAtAnyStepHasTheSameResultWhenItIsRunAgain() throws IOException {
         StoreDisks found = follower(7, 7);
         NodeId before = IncarnationFile.read(found.catalog()).node();

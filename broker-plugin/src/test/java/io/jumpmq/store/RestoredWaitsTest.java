@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -99,6 +100,7 @@ class RestoredWaitsTest {
     /** A queue with tenants sorts its backlog at once, so all messages are in memory before a client asks for one. */
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    @Tag("slow")
     void aTurnParksOneSliceOfKeysAndConfirmsDoNotWaitForTheRest(boolean hasTenants, boolean gets) throws IOException {
         start();
         postponeAllKeys(hasTenants);

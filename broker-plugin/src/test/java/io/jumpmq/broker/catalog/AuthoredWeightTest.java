@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The authors of weights in the catalog. The ring {@code x} has the queues a and b, bound with weight 1. */
@@ -135,6 +136,7 @@ class AuthoredWeightTest {
     }
 
     @Test
+    @Tag("slow")
     void aRingWhoseQueuesComeAndGoForgetsTheOldestDeletedOnes() {
         set("a", 0);
         int queues = AuthoredWeightRules.MAX_DELETED + 50;

@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -267,6 +268,7 @@ class UnzeroedSegmentsTest {
     }
 
     @Test
+    @Tag("slow")
     void aGrowingSegmentOutlastsADiskThatAnotherProgramFills() throws IOException {
         int segment = 2 * GrowingFile.STEP;
         for (int seed = 1; seed <= 12; seed++) {

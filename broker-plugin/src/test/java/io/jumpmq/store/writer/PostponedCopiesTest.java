@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The writer takes a large fan-out in portions. Other queues go first, and each queue keeps its own order. */
@@ -75,6 +76,7 @@ class PostponedCopiesTest {
     }
 
     @Test
+    @Tag("slow")
     void eachCopyIsConfirmedOnlyWhenItIsFlushed() throws IOException {
         for (int step = 0; step < QUEUES; step++) {
             store.step();
