@@ -3,8 +3,8 @@
 set -eu
 
 home=$(cd "$(dirname "$0")/../.." && pwd)
-[ -f "$home/jumpmq" ] || home=$home/bin # In the tarball.
-jumpmq=${JUMPMQ:-$home/jumpmq}
+# The launcher is at the top of a clone, in the tarball's bin, or on the path if the Debian package has installed it.
+jumpmq=${JUMPMQ:-$(PATH=$home:$home/bin:$PATH && command -v jumpmq)}
 base=${BASE:-27000}
 folder=$(mktemp -d)
 

@@ -48,14 +48,12 @@ final class DebianDocuments {
 
     /**
      * Copies the manual with the paths that messages name, such as {@code docs/operate/runbook.md}. It stays uncompressed,
-     * so that its links and examples work. Its shell scripts need a clone or the tarball.
+     * so that its links and examples work.
      */
     private static void copyManual(Path documents) throws IOException {
         Path root = Path.of("..");
         for (Path file : files(root.resolve("docs"))) {
-            if (!file.toString().endsWith(".sh")) {
-                write(documents.resolve(root.relativize(file)), Files.readAllBytes(file));
-            }
+            write(documents.resolve(root.relativize(file)), Files.readAllBytes(file));
         }
         for (String page : List.of("README.md", "ARCHITECTURE.md", "CHANGELOG.md", ".github/SECURITY.md")) {
             write(documents.resolve(page), Files.readAllBytes(root.resolve(page)));
