@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -248,6 +249,7 @@ class CodecTest {
     }
 
     @Test
+    @Tag("slow")
     void corruptedFramesCauseOnlyProtocolErrors() throws Exception {
         mutate(5, 300_000);
     }

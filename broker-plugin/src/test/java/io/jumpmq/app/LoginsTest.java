@@ -31,6 +31,7 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,7 @@ class LoginsTest {
     }
 
     @Test
+    @Tag("slow")
     void aClientLogsInWithItsCertificate() throws Exception {
         for (CertificateName name : List.of(
                 CertificateName.DEFAULT,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +19,7 @@ class DivergeTest {
     private static final long FIRST_SEED = Long.getLong("raft.seed", 1);
 
     @Test
+    @Tag("slow")
     void aLeaderThatWasCutOffDiscardsItsUncommittedCommands() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {

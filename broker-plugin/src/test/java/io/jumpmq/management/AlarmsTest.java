@@ -7,6 +7,7 @@ import io.jumpmq.app.JumpMq;
 import io.jumpmq.store.StoreSettings;
 import java.nio.file.Path;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +65,7 @@ class AlarmsTest {
     }
 
     @Test
+    @Tag("slow")
     void aDiskAlarmIsReportedWithItsLimit() {
         StoreSettings usual = StoreSettings.DEFAULT;
         StoreSettings noRoom = new StoreSettings(

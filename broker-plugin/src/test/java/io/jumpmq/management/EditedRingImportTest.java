@@ -430,6 +430,7 @@ class EditedRingImportTest extends BrokerScene {
 
     /** The reference is what a client would get who binds as the file says, in its order. */
     @Test
+    @Tag("slow")
     void randomEditsGiveTheRingOfOrdinaryBinds() {
         ObjectNode exported = file;
         for (int seed = 1; seed <= 12; seed++) {

@@ -9,10 +9,12 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.jumpmq.app.JumpMq;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RingCountsTest {
     @Test
+    @Tag("slow")
     void aRingCountsAMessageOnceEvenWithCcKeysAndWhenACommitRoutesItAgain() throws Exception {
         try (JumpMq broker =
                 JumpMq.builder().host("127.0.0.1").port(0).management(0).start()) {

@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -117,6 +118,7 @@ class LogSettingsTest {
     @ValueSource(
             strings = {"log.file.rotation.size = 0", "log.file.rotation.size = 100MB", "log.file.rotation.date = $M1D0"
             })
+    @Tag("slow")
     void aFileThatHangsDelaysNoThreadAndLearnsWhatItMissed(String setting) throws Exception {
         Logger logger = logger("log.console = false", "log.file = a.log", setting);
         Path file = directory.resolve("a.log");

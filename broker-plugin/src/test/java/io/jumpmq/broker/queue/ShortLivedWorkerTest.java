@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -60,6 +61,7 @@ class ShortLivedWorkerTest {
         "3, 5, 20, 300",
         "8, 3, 4, 300"
     })
+    @Tag("slow")
     void noMessageFails(int size, int jobs, int prefetch, int keys) {
         IntStream.range(0, MESSAGES)
                 .forEach(i -> test.publish(Letter.of("m" + i).key("k" + i % keys)));

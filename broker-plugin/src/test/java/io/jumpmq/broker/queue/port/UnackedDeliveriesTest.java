@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class UnackedDeliveriesTest {
@@ -41,6 +42,7 @@ class UnackedDeliveriesTest {
     }
 
     @Test
+    @Tag("slow")
     void behavesLikeASortedMap() {
         for (long seed = 0; seed < 300; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
