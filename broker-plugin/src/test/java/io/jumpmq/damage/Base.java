@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,6 +133,16 @@ record Base(
     boolean allows(ServedContents contents) throws IOException {
         RequestLedger.State found = stateOf(contents);
         return states.stream().anyMatch(state -> isSame(state, found));
+    }
+
+    /** A queue's messages in the order of their positions in the log. A broker serves them so if no key waits. */
+    List<String> stored(String queue) {
+        Set<String> names = Set.copyOf(whole.queues().getOrDefault(queue, List.of()));
+        return log.liveBefore(Long.MAX_VALUE).values().stream()
+                .filter(live -> names.contains(live.name()))
+                .sorted(Comparator.comparingLong(live -> live.key().position()))
+                .map(LoggedRecords.Live::name)
+                .toList();
     }
 
     /** Maps the queue ids in the message log to queue names. */

@@ -276,11 +276,11 @@ final class DamageRound {
 
     private void expectOrder(ServedContents served) {
         served.queues().forEach((queue, names) -> {
-            List<String> before = new ArrayList<>(base.whole().queues().getOrDefault(queue, List.of()));
+            List<String> before = new ArrayList<>(base.stored(queue));
             List<String> now = new ArrayList<>(names);
             before.retainAll(new HashSet<>(names));
             now.retainAll(new HashSet<>(before));
-            if (!now.equals(before)) {
+            if (!served.byKey(now).equals(served.byKey(before))) {
                 wrong("the messages of " + queue + " are out of order");
             }
         });
@@ -339,7 +339,7 @@ final class DamageRound {
     }
 
     private void expectSame(ServedContents before, ServedContents now, String after) {
-        if (!now.queues().equals(before.queues())
+        if (!now.queuesByKey().equals(before.queuesByKey())
                 || !now.setAside().equals(before.setAside())
                 || now.healthy() != before.healthy()
                 || !now.topology().equals(before.topology())
@@ -364,17 +364,22 @@ final class DamageRound {
         }
     }
 
-    /** With {@code on_damage = stop}, a queue delivers only the messages in front of its damaged one. */
+    /**
+     * With {@code on_damage = stop}, a queue delivers only the messages in front of its damaged one. The first reading
+     * has outlasted every ring wait, so each queue delivers in its stored order.
+     */
     private void stopThere(ServedContents served) throws Exception {
         Set<String> damaged = names(served.setAside());
         try (ServedBroker broker = ServedBroker.embedded(directory, 64 << 20, OnDamage.STOP)) {
             ServedContents stopped = ServedContents.of(broker);
             served.queues().forEach((queue, names) -> {
-                List<String> whole = base.whole().queues().getOrDefault(queue, List.of());
+                List<String> whole = base.stored(queue);
                 List<String> front = whole.stream()
                         .takeWhile(name -> !damaged.contains(name))
                         .toList();
-                List<String> expected = front.size() == whole.size() ? names : front;
+                List<String> expected = front.size() == whole.size()
+                        ? whole.stream().filter(names::contains).toList()
+                        : front;
                 if (!expected.equals(stopped.queues().get(queue))) {
                     wrong("on_damage = stop: " + queue + " gave "
                             + stopped.queues().get(queue) + ", not " + expected);
@@ -402,9 +407,9 @@ final class DamageRound {
             }
             ServedContents rest = ServedContents.of(broker);
             expectAlive(broker);
-            Map<String, List<String>> expected = new TreeMap<>(served.queues());
+            Map<String, Map<String, List<String>>> expected = served.queuesByKey();
             expected.keySet().removeAll(purged);
-            Map<String, List<String>> found = new TreeMap<>(rest.queues());
+            Map<String, Map<String, List<String>>> found = rest.queuesByKey();
             found.keySet().removeAll(purged);
             if (!found.equals(expected) || !rest.healthy() || !rest.faults().isEmpty()) {
                 wrong("after the purge of " + purged + ": healthy " + rest.healthy() + ", " + rest.faults() + ", "

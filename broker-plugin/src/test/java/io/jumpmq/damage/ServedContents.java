@@ -21,11 +21,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /**
  * Everything that a broker serves, read through AMQP and HTTP without consuming it.
  *
  * @param queues each queue's messages in order, each given by the name that the test wrote at the start of its body
+ * @param keys the routing key of each message
  * @param topology one line for each virtual host, user, permission, policy, exchange, queue and binding, as exported
  * @param rings the digest and epoch of each ring
  * @param setAside the messages that are reported as damaged, each as queue and position
@@ -35,6 +37,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 record ServedContents(
         Map<String, List<String>> queues,
+        Map<String, String> keys,
         Set<String> topology,
         Map<String, String> rings,
         Set<String> setAside,
@@ -71,7 +74,8 @@ record ServedContents(
         broker.get("rings").json().forEach(ring -> rings.put(ringName(ring), ringDigest(ring)));
         List<String> names = new ArrayList<>();
         definitions.path("queues").forEach(queue -> names.add(queue.path("name").asText()));
-        Map<String, List<String>> queues = new Reading(faults).read(broker, names);
+        Reading reading = new Reading(faults);
+        Map<String, List<String>> queues = reading.read(broker, names);
         ServedBroker.Answer health = broker.get("health/checks/damaged-messages");
         Set<String> setAside = new TreeSet<>();
         health.json()
@@ -82,7 +86,8 @@ record ServedContents(
         if (health.status() != 200 && health.status() != 503) {
             faults.add("the health check for damaged messages answers " + health.status() + " " + health.json());
         }
-        return new ServedContents(queues, topology, rings, setAside, health.status() == 200, faults);
+        return new ServedContents(
+                queues, Map.copyOf(reading.keys), topology, rings, setAside, health.status() == 200, faults);
     }
 
     private static void expectCount(JsonNode queue, Set<String> setAside, List<String> faults) {
@@ -118,10 +123,26 @@ record ServedContents(
         return all;
     }
 
+    /**
+     * Each queue's messages by routing key. This is the order that a broker promises: while a key that has moved in a
+     * ring waits for its former queue, the other keys pass it. A queue outside a ring has only one key here.
+     */
+    Map<String, Map<String, List<String>>> queuesByKey() {
+        Map<String, Map<String, List<String>>> all = new TreeMap<>();
+        queues.forEach((queue, names) -> all.put(queue, byKey(names)));
+        return all;
+    }
+
+    /** Groups some of these messages by routing key, and keeps their order. */
+    Map<String, List<String>> byKey(List<String> names) {
+        return names.stream().collect(Collectors.groupingBy(keys::get));
+    }
+
     /** Consumes all messages of all queues at once, and then requeues them. */
     private static final class Reading {
         private final List<String> faults;
         private final Map<String, ConcurrentLinkedQueue<String>> taken = new ConcurrentHashMap<>();
+        private final Map<String, String> keys = new ConcurrentHashMap<>();
         private final AtomicLong arrived = new AtomicLong();
         private final ConcurrentLinkedQueue<String> wrong = new ConcurrentLinkedQueue<>();
 
@@ -207,6 +228,7 @@ record ServedContents(
                     if (name.isEmpty() || !Messages.isWhole(name, properties, body)) {
                         wrong.add("an altered message from " + queue + ", named '" + name + "'");
                     }
+                    keys.put(name, envelope.getRoutingKey());
                     taken.getOrDefault(queue, new ConcurrentLinkedQueue<>()).add(name);
                     arrived.incrementAndGet();
                 }
