@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class QueueDeleter {
     private static final String LOOKS_EMPTY =
             " looks empty, but has messages that had to wait after a change of its ring."
-                    + " Consume them, or purge the queue before you delete it";
+                    + " Unbind the queue, and then consume them or purge it before you delete it";
 
     /** The answer for the client. */
     public interface Reply {

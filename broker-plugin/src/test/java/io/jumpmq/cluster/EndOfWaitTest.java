@@ -74,6 +74,37 @@ class EndOfWaitTest extends PartlyMovedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    void nothingExpiresIfTheWorkerIsRestartingAsTheWaitEnds(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        List<String> processed = new ArrayList<>();
+        RingClient first = consume("b", 1);
+        publishFor(40, working(first, processed));
+        first.close();
+        run(100);
+
+        ack(ofA, "long job");
+        run(500);
+        publishFor(30, working(consume("b", 1), processed));
+
+        assertAllArrived(processed);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aQueueThatNoClientHasUsedDuringTheWaitGetsNoExtension(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        connect().get("b");
+        pass(11);
+        publishFor(40, () -> {});
+
+        ack(ofA, "long job");
+        run(2_500);
+
+        assertThat(ready("b")).isZero();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
     void aRestartKeepsTheExtension(Map<String, Object> kind) throws IOException {
         startWait(with(kind, TTL));
         List<String> processed = new ArrayList<>();
@@ -244,6 +275,72 @@ class EndOfWaitTest extends PartlyMovedRing {
         ack(ofA, "long job");
 
         assertThat(deletesB()).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aWorkerThatCancelsAndThenFinishesItsBufferDoesNotAllowTheDeletion(Map<String, Object> kind)
+            throws IOException {
+        startWait(kind);
+        RingClient worker = consume("b", 10);
+        publish("b", "b", "buffered");
+        publish("a", "b", "hidden");
+        publish("a", "b", "second");
+
+        worker.cancel();
+        run(100);
+        ack(worker, "buffered");
+
+        assertThat(deletesB()).isFalse();
+        ack(ofA, "long job");
+        ack(consume("b", 1), "hidden");
+        assertThat(deletesB()).isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aClientThatFindsNothingAndThenFinishesWhatItHasFetchedDoesNotAllowTheDeletion(Map<String, Object> kind)
+            throws IOException {
+        startWait(kind);
+        publish("b", "b", "fetched");
+        RingClient worker = connect();
+        worker.get("b");
+        run(100);
+        hideAMessage();
+
+        ack(worker, "fetched");
+
+        assertThat(deletesB()).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void messagesThatReachAConsumersBufferAsTheWaitEndsAreProtected(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        RingClient idle = consume("b", 10);
+        publish("a", "b", "hidden");
+
+        ack(ofA, "long job");
+        assertThat(idle.held()).containsExactly("hidden");
+        assertThat(deletesB()).isFalse();
+
+        idle.close();
+        run(100);
+        assertThat(deletesB()).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void aPurgeAllowsTheDeletionAlthoughAConsumerHoldsAMessage(Map<String, Object> kind) throws IOException {
+        startWait(kind);
+        consume("b", 10);
+        publish("a", "b", "hidden");
+        ack(ofA, "long job");
+
+        connect().purge("b");
+        run(100);
+
+        assertThat(deletesB()).isTrue();
     }
 
     @ParameterizedTest

@@ -132,7 +132,8 @@ final class QueueDeletion {
             answer.receive(new QueueReply.Unreachable<>());
             return;
         }
-        DeleteRequest guarded = request.isByClient() && core.clients().mayBeMisled() ? request.onlyIfEmpty() : request;
+        DeleteRequest guarded =
+                request.isByClient() && core.clients().mayBeMisled() ? request.onlyIfDrained() : request;
         DeleteResult result =
                 protectingDeliveries(guarded).check(core.stat(), core.unacknowledged(), queue.move() != null);
         if (result.status() != Status.DELETED) {

@@ -79,7 +79,7 @@ final class RingGate {
             moveGate(vhost);
         }
         gate.restore(core.states().get(StateSlot.GATE), leader.loop().nowMillis());
-        core.clients().restore();
+        core.clients().restore(leader.loop().nowMillis());
         leader.mailbox().run(this::followEpoch);
     }
 
@@ -183,6 +183,7 @@ final class RingGate {
             awaited = new AwaitedQueues(queue);
             limits = new RingWaitLimits(leader, gate, awaited);
         }
+        core.clients().beforeRelease();
         followedEpoch = Math.min(queue.epoch(), barriers.lastEpoch());
         List<KeyWait> ended = awaited.follow(vhost, barriers, followedEpoch);
         gate.await(awaited, awaited.firstBarrier());
@@ -197,7 +198,7 @@ final class RingGate {
         }
         boolean isReleasing = unknownFrom > before || !ended.isEmpty();
         if (isReleasing) {
-            gate.ttlExtension().released(core.clients().servedMillis(now) > 0, gate.isClosed(), now);
+            gate.ttlExtension().released(core.clients().lastServedMillis(now), gate.isClosed(), now);
         }
         return isReleasing;
     }

@@ -20,14 +20,17 @@ public final class ClientActivity {
     private boolean isUntouched;
     private long servedSinceMillis;
     private long polledUntilMillis;
+    private long leftAtMillis;
 
     // The result of finished() at the last sample, and since when the clients have owed another message.
     private long sampled;
     private long stalledSinceMillis = QueueEntry.NEVER;
 
-    // The queue's next position, and the result of finished(), when a client last found all messages hidden.
+    // When a client last found all ready messages hidden: the queue's next position, and how many messages clients had
+    // finished
+    // or still held.
     private long hiddenEnd;
-    private long finishedWhileHidden;
+    private long seenWhileHidden;
 
     ClientActivity(QueueAssembly assembly) {
         this.assembly = assembly;
@@ -73,35 +76,58 @@ public final class ClientActivity {
     }
 
     /** Call it after a get that has found nothing, and before a consumer leaves. */
-    void stoppedLooking() {
+    void stoppedLooking(long nowMillis) {
+        leftAtMillis = nowMillis;
         if (isAllHidden()) {
             noteHidden();
         }
     }
 
+    /** Call it before the gate may release messages. */
+    public void beforeRelease() {
+        if (hasIdleConsumer()) {
+            noteHidden();
+        }
+    }
+
+    /** Notes that the queue's messages are no longer wanted. */
+    void purged() {
+        hiddenEnd = 0;
+    }
+
     /**
      * Call it once a new leader has restored the gate. The log does not say what clients have seen, so if the queue has messages
-     * that may have waited, this presumes that a client has looked meanwhile.
+     * that may have waited, this presumes that a client has looked until now.
      */
-    public void restore() {
+    public void restore(long nowMillis) {
         if (!hasNeverHadConsumer() && assembly.parts().gate().hasReleased()) {
+            leftAtMillis = nowMillis;
             noteHidden();
         }
     }
 
     private void noteHidden() {
         hiddenEnd = assembly.parts().storage().nextPosition();
-        finishedWhileHidden = finished();
+        seenWhileHidden = finished() + assembly.parts().unacked().count();
     }
 
     /**
      * Whether a client may take the queue for empty, because it has looked while a ring's wait hid all ready messages. That lasts
-     * beyond the wait, until a client has finished another message.
+     * beyond the wait, until clients have finished more messages than they held at that time. A delivery alone does not end it,
+     * because the message may lie unseen in a client's buffer.
      */
     public boolean mayBeMisled() {
+        return hasIdleConsumer() || (finished() <= seenWhileHidden && hasMessageBefore(hiddenEnd));
+    }
+
+    private boolean hasMessageBefore(long position) {
         QueueParts parts = assembly.parts();
-        return (parts.consumers().count() > 0 && isAllHidden())
-                || (finished() == finishedWhileHidden && parts.ready().firstPosition() < hiddenEnd);
+        return parts.ready().firstPosition() < position
+                || parts.unacked().entries().anyMatch(entry -> entry.position() < position);
+    }
+
+    private boolean hasIdleConsumer() {
+        return assembly.parts().consumers().count() > 0 && isAllHidden();
     }
 
     private boolean isAllHidden() {
@@ -115,6 +141,11 @@ public final class ClientActivity {
     public long servedMillis(long nowMillis) {
         boolean isServed = assembly.parts().consumers().count() > 0 || nowMillis < polledUntilMillis;
         return isServed ? Math.max(1, nowMillis - servedSinceMillis) : 0;
+    }
+
+    /** When clients last consumed or polled the queue. It is in the past only if none does now. */
+    public long lastServedMillis(long nowMillis) {
+        return servedMillis(nowMillis) > 0 ? nowMillis : Math.max(leftAtMillis, polledUntilMillis);
     }
 
     /** How many messages clients have finished. Those that expire or are dropped do not count. */

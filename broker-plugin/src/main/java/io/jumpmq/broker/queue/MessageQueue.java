@@ -198,7 +198,7 @@ public final class MessageQueue {
         clients.polled(nowMillis);
         Delivery delivery = fetch(Recipient.GET, noAck, nowMillis);
         if (delivery == null) {
-            clients.stoppedLooking();
+            clients.stoppedLooking(nowMillis);
         }
         return delivery;
     }
@@ -295,6 +295,7 @@ public final class MessageQueue {
 
     /** Drops all ready and dead messages, and returns their number. Unacknowledged ones stay. */
     public int purge() {
+        clients.purged();
         return lifecycle.purge();
     }
 
@@ -323,7 +324,7 @@ public final class MessageQueue {
      */
     public void remove(QueueConsumer consumer, long nowMillis) {
         shovels.left(List.of(consumer));
-        clients.stoppedLooking();
+        clients.stoppedLooking(nowMillis);
         parts.retries().cancelled(consumer, nowMillis);
         if (consumers.remove(List.of(consumer), false)) {
             consumersLeft(nowMillis);
@@ -342,7 +343,7 @@ public final class MessageQueue {
     public Settling removing(List<QueueConsumer> leaving, List<Delivery> unacknowledged, long nowMillis) {
         shovels.left(leaving);
         if (!leaving.isEmpty()) {
-            clients.stoppedLooking();
+            clients.stoppedLooking(nowMillis);
         }
         LongConsumer atEnd = consumers.remove(leaving, true) ? this::consumersLeft : endMillis -> {};
         return new Settling(

@@ -50,11 +50,12 @@ public final class TtlExtension {
     /**
      * Notes that the gate has released messages.
      *
-     * @param isServed whether clients consume the queue. Otherwise none catches up, and the TTL may serve as a delay
+     * @param lastServedMillis when clients last consumed the queue. If that was before the wait, the TTL may serve as a delay,
+     *     and is not extended
      * @param isStillClosed whether the gate may hold other messages
      */
-    public void released(boolean isServed, boolean isStillClosed, long nowMillis) {
-        if (heldSinceMillis != NONE && isServed) {
+    public void released(long lastServedMillis, boolean isStillClosed, long nowMillis) {
+        if (heldSinceMillis != NONE && lastServedMillis >= heldSinceMillis) {
             endMillis = nowMillis + SHRINKING_FACTOR * (nowMillis - heldSinceMillis);
         }
         heldSinceMillis = isStillClosed ? heldSinceMillis : NONE;
@@ -94,7 +95,7 @@ public final class TtlExtension {
             endMillis = stored.getLong();
         }
         if (!isClosed) {
-            released(true, false, nowMillis);
+            released(nowMillis, false, nowMillis);
         }
     }
 }

@@ -28,9 +28,9 @@ public record DeleteRequest(boolean ifUnused, boolean ifEmpty, boolean ifDrained
         return new DeleteRequest(ifUnused, ifEmpty, ifEmpty || ifDrained, user, isByClient);
     }
 
-    /** This request, with {@code ifEmpty} set. */
-    public DeleteRequest onlyIfEmpty() {
-        return new DeleteRequest(ifUnused, true, ifDrained, user, isByClient);
+    /** This request, with {@code ifDrained} set. */
+    public DeleteRequest onlyIfDrained() {
+        return new DeleteRequest(ifUnused, ifEmpty, true, user, isByClient);
     }
 
     /** This request, made by a client. */
