@@ -407,9 +407,11 @@ final class DamageRound {
             }
             ServedContents rest = ServedContents.of(broker);
             expectAlive(broker);
-            Map<String, Map<String, List<String>>> expected = served.queuesByKey();
+            Map<String, List<String>> expected = new TreeMap<>(served.queues());
+            expected.replaceAll((queue, names) ->
+                    base.stored(queue).stream().filter(names::contains).toList());
             expected.keySet().removeAll(purged);
-            Map<String, Map<String, List<String>>> found = rest.queuesByKey();
+            Map<String, List<String>> found = new TreeMap<>(rest.queues());
             found.keySet().removeAll(purged);
             if (!found.equals(expected) || !rest.healthy() || !rest.faults().isEmpty()) {
                 wrong("after the purge of " + purged + ": healthy " + rest.healthy() + ", " + rest.faults() + ", "
