@@ -181,7 +181,7 @@ final class RingGate {
     private boolean moveGate(VirtualHost vhost) {
         if (awaited == null) {
             awaited = new AwaitedQueues(queue);
-            limits = new RingWaitLimits(leader, gate, awaited);
+            limits = new RingWaitLimits(leader, core, awaited);
         }
         core.clients().beforeRelease();
         followedEpoch = Math.min(queue.epoch(), barriers.lastEpoch());
@@ -193,12 +193,13 @@ final class RingGate {
         if (unknownFrom != before) {
             gate.moveTo(unknownFrom, core.oldestPosition(), now);
         }
+        long lastServed = core.clients().lastServedMillis(now);
         if (!ended.isEmpty()) {
-            gate.release(ended, core.oldestPosition(), now);
+            gate.release(ended, core.oldestPosition(), lastServed, now);
         }
         boolean isReleasing = unknownFrom > before || !ended.isEmpty();
         if (isReleasing) {
-            gate.ttlExtension().released(core.clients().lastServedMillis(now), gate.isClosed(), now);
+            gate.ttlExtension().released(lastServed, gate.isClosed(), now);
         }
         return isReleasing;
     }

@@ -7,6 +7,8 @@ import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.RingWait;
 import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.leader.AwaitedQueues.Awaited;
+import io.jumpmq.broker.queue.ClientActivity;
+import io.jumpmq.broker.queue.MessageQueue;
 import io.jumpmq.broker.queue.backlog.Gate;
 import io.jumpmq.broker.runtime.QueueContext;
 import io.jumpmq.broker.runtime.RingWaitTimeouts;
@@ -18,19 +20,29 @@ import java.util.Objects;
  * Runs on a queue that waits, and ends a wait that has reached the queue's TTL or length limit, unless the application has asked
  * for order. The gate exempts the waiting messages from both. But a longer wait would leave a backlog that the consumers
  * cannot work off within the TTL, or that the user has not allowed.
+ *
+ * <p>If such a wait has delayed no client, its messages keep their TTL, which may serve as a delay.
  */
 final class RingWaitLimits {
+    /**
+     * A wait that keeps the TTL may outlast it by this much. If the old queue has the same TTL, its last older message expires
+     * just before the first waiting one, and the wait needs a moment to end in order.
+     */
+    private static final long SLACK_MILLIS = 1_000;
+
     private final LeaderContext leader;
     private final QueueContext context;
     private final Gate gate;
+    private final ClientActivity clients;
     private final AwaitedQueues awaited;
     private final RingWaitTimeouts commands;
     private volatile boolean isFull;
 
-    RingWaitLimits(LeaderContext leader, Gate gate, AwaitedQueues awaited) {
+    RingWaitLimits(LeaderContext leader, MessageQueue core, AwaitedQueues awaited) {
         this.leader = leader;
         this.context = leader.node();
-        this.gate = gate;
+        this.gate = core.gate();
+        this.clients = core.clients();
         this.awaited = awaited;
         this.commands = new RingWaitTimeouts(context, leader.loop());
     }
@@ -44,11 +56,15 @@ final class RingWaitLimits {
     void check(VirtualHost vhost) {
         boolean isOverLimit = gate.isFull();
         boolean staysFull = false;
+        long now = leader.loop().nowMillis();
+        boolean hasDelayedNoClient = gate.ttlExtension().hasDelayedNoClient(clients.lastServedMillis(now));
+        long dueMillis = now - (hasDelayedNoClient ? SLACK_MILLIS : 0);
         for (Awaited wait : awaited.all().filter(one -> one.keys().hasHeld()).toList()) {
-            if (!mayEndEarly(vhost, wait.ringWait())) {
+            boolean mayEndEarly = mayEndEarly(vhost, wait.ringWait());
+            wait.keys().setMayEndEarly(mayEndEarly);
+            if (!mayEndEarly) {
                 staysFull = isOverLimit;
-            } else if (isOverLimit
-                    || wait.keys().earliestExpiryMillis() <= leader.loop().nowMillis()) {
+            } else if (isOverLimit || wait.keys().earliestExpiryMillis() <= dueMillis) {
                 end(vhost, wait.ringWait());
             }
         }

@@ -26,10 +26,10 @@ public final class ClientActivity {
     private long sampled;
     private long stalledSinceMillis = QueueEntry.NEVER;
 
-    // When a client last found all ready messages hidden: the queue's next position, and how many messages clients had
-    // finished
-    // or still held.
+    /** The queue's next position when a client last found all ready messages hidden. */
     private long hiddenEnd;
+
+    /** How many messages clients had finished or still held at that time. */
     private long seenWhileHidden;
 
     ClientActivity(QueueAssembly assembly) {
@@ -117,13 +117,9 @@ public final class ClientActivity {
      * because the message may lie unseen in a client's buffer.
      */
     public boolean mayBeMisled() {
-        return hasIdleConsumer() || (finished() <= seenWhileHidden && hasMessageBefore(hiddenEnd));
-    }
-
-    private boolean hasMessageBefore(long position) {
-        QueueParts parts = assembly.parts();
-        return parts.ready().firstPosition() < position
-                || parts.unacked().entries().anyMatch(entry -> entry.position() < position);
+        return hasIdleConsumer()
+                || (finished() <= seenWhileHidden
+                        && assembly.parts().statistics().oldestPosition() < hiddenEnd);
     }
 
     private boolean hasIdleConsumer() {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  * <li>A held message does not expire. Its TTL starts when the gate releases it, and a {@link TtlExtension} gives the
- *     consumers time to catch up.
+ *     consumers time to catch up. Neither happens after a wait that has delayed no client, unless order was asked for.
  * <li>Held messages do not count towards a length limit. After their release, the backlog may exceed the limit by that
  *     amount until consumers have worked it off. When held messages alone exceed a limit, the gate {@linkplain #isFull
  *     is full}.
@@ -144,12 +144,18 @@ public final class Gate {
         position = Math.min(waitsFrom, allFrom());
     }
 
-    /** Returns the messages of waits that have ended to their places. Other waits may set them aside again. */
-    public void release(List<KeyWait> ended, long oldestPosition, long nowMillis) {
+    /**
+     * Returns the messages of waits that have ended to their places. Other waits may set them aside again.
+     *
+     * @param lastServedMillis when clients last consumed the queue
+     */
+    public void release(List<KeyWait> ended, long oldestPosition, long lastServedMillis, long nowMillis) {
+        boolean hasDelayedNoClient = ttlExtension.hasDelayedNoClient(lastServedMillis);
         boolean hasHeld = false;
         for (KeyWait wait : ended) {
             ready.release(wait, nowMillis);
-            if (wait.hasHeld() || wait.barrier() < inheritedEnd) {
+            boolean keepsTtl = hasDelayedNoClient && wait.mayEndEarly();
+            if (!keepsTtl && (wait.hasHeld() || wait.barrier() < inheritedEnd)) {
                 hasHeld |= add(new Release(wait.barrier(), storage.nextPosition(), nowMillis, wait.hasMoved()));
             }
         }

@@ -48,14 +48,21 @@ public final class TtlExtension {
     }
 
     /**
+     * Whether the gate has held messages only since the queue's last client left. The wait has then kept no message from anyone,
+     * and the TTL may serve as a delay.
+     */
+    public boolean hasDelayedNoClient(long lastServedMillis) {
+        return heldSinceMillis != NONE && lastServedMillis < heldSinceMillis;
+    }
+
+    /**
      * Notes that the gate has released messages.
      *
-     * @param lastServedMillis when clients last consumed the queue. If that was before the wait, the TTL may serve as a delay,
-     *     and is not extended
+     * @param lastServedMillis when clients last consumed the queue
      * @param isStillClosed whether the gate may hold other messages
      */
     public void released(long lastServedMillis, boolean isStillClosed, long nowMillis) {
-        if (heldSinceMillis != NONE && lastServedMillis >= heldSinceMillis) {
+        if (heldSinceMillis != NONE && !hasDelayedNoClient(lastServedMillis)) {
             endMillis = nowMillis + SHRINKING_FACTOR * (nowMillis - heldSinceMillis);
         }
         heldSinceMillis = isStillClosed ? heldSinceMillis : NONE;
