@@ -3,6 +3,7 @@ package io.jumpmq.management.api.status;
 import static io.jumpmq.text.Amounts.counted;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.HungMessage;
 import io.jumpmq.broker.queue.stats.LateMessage;
@@ -56,9 +57,14 @@ public final class RingQueueProblems {
             + " start more workers, and let the ring's policy key spread-consumers share the queues among them. Otherwise make the"
             + " worker faster, lower this queue's weight, or add a queue to the ring.";
 
+    /** The wait of the moved keys would time out behind a message that keeps failing. */
+    private static final String FAILURES_FIRST =
+            "First follow the row about the queue's stuck messages. Do not move its keys until then, because they could lose their order.";
+
     private static final String NOT_HANDED_OVER =
             "The queue should pass to another worker. The ring's list of workers says why it has not.";
 
+    private final VirtualHost vhost;
     private final QueueRecord queue;
     private final QueueLeader leader;
     private final RingQueueStatus status;
@@ -66,7 +72,13 @@ public final class RingQueueProblems {
     private final long nowMillis;
 
     RingQueueProblems(
-            QueueRecord queue, QueueLeader leader, RingQueueStatus status, boolean showsKeys, long nowMillis) {
+            VirtualHost vhost,
+            QueueRecord queue,
+            QueueLeader leader,
+            RingQueueStatus status,
+            boolean showsKeys,
+            long nowMillis) {
+        this.vhost = vhost;
         this.queue = queue;
         this.leader = leader;
         this.status = status;
@@ -95,7 +107,7 @@ public final class RingQueueProblems {
         if (showsKeys) {
             problem.with(SEQUENCE, Sequences.of(queue, hang.position()));
         }
-        String innocent = WaitAdvice.ofHeld(queue, ageMillis);
+        String innocent = WaitAdvice.ofHeld(vhost, queue, ageMillis);
         HungMessage again = hang.again();
         return again == null
                 ? problem.next(
@@ -112,7 +124,8 @@ public final class RingQueueProblems {
     }
 
     /** The row for a late message that no other row explains. */
-    Map<String, @Nullable Object> late(LateMessage late, boolean isRetiring) {
+    Map<String, @Nullable Object> late(LateMessage late, boolean hasFailingKeys) {
+        boolean isRetiring = vhost.retirements().of(queue) != null;
         QueueFigures figures = leader.figures();
         String backlog = "This queue of the ring '" + status.ring() + "' has "
                 + counted((long) figures.ready() + figures.unacknowledged(), "message");
@@ -145,6 +158,8 @@ public final class RingQueueProblems {
             return problem.next(LateMessageDocument.DISK_ADVICE, reading("running"));
         } else if (isRetiring) {
             return problem.next("The queue retires. Speed up the consumers of the ring's other queues.", showRing());
+        } else if (hasFailingKeys) {
+            return problem.next(FAILURES_FIRST, reading("stuck"));
         } else if (status.standsStill()) {
             return problem.next(
                     VerdictDocument.sentences(

@@ -29,6 +29,7 @@ record RingWaitExplanation(String exchange, String awaited) implements Explanati
 
     @Override
     public String advice() {
-        return "The queue's other keys are not delayed. To shorten the wait, speed up the consumers of the old queue.";
+        return "The queue's other keys are not delayed. To shorten the wait, speed up the consumers of the old queue."
+                + " If they wait for a full batch, make them acknowledge what they have.";
     }
 }

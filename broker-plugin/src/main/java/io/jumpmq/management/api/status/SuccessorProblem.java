@@ -3,6 +3,7 @@ package io.jumpmq.management.api.status;
 import static io.jumpmq.text.Amounts.counted;
 
 import io.jumpmq.broker.catalog.QueueRecord;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.broker.queue.port.QueueLeader;
 import io.jumpmq.broker.queue.stats.RingQueueStatus;
 import io.jumpmq.broker.queue.stats.SuccessorWait;
@@ -22,7 +23,12 @@ final class SuccessorProblem {
     private SuccessorProblem() {}
 
     static Map<String, @Nullable Object> of(
-            QueueRecord queue, QueueLeader leader, SuccessorWait wait, boolean mayRead, long nowMillis) {
+            VirtualHost vhost,
+            QueueRecord queue,
+            QueueLeader leader,
+            SuccessorWait wait,
+            boolean mayRead,
+            long nowMillis) {
         RingQueueStatus status = leader.ringStatus();
         long ageMillis = nowMillis - wait.sinceMillis();
         Problem problem = new Problem("queue", queue.vhost(), queue.name())
@@ -40,7 +46,7 @@ final class SuccessorProblem {
             problem.with(RingQueueProblems.SEQUENCE, Sequences.of(queue, wait.position()));
         }
         return problem.next(
-                VerdictDocument.sentences(WaitAdvice.ofHeld(queue, ageMillis), ADVICE),
+                VerdictDocument.sentences(WaitAdvice.ofHeld(vhost, queue, ageMillis), ADVICE),
                 new NextCommand("queues running", queue.vhost(), queue.name()).needing(Needs.READ_QUEUE));
     }
 }

@@ -2,6 +2,7 @@ package io.jumpmq.management.api.status;
 
 import io.jumpmq.broker.catalog.QueueRecord;
 import io.jumpmq.broker.catalog.QueueSetting;
+import io.jumpmq.broker.catalog.VirtualHost;
 import io.jumpmq.management.api.common.NextCommand;
 import java.time.Duration;
 
@@ -18,11 +19,28 @@ final class WaitAdvice {
         return queue.settings().statedWaitMillis().isPresent();
     }
 
-    /** For a message that a consumer holds; empty if the user has stated the wait. */
-    static String ofHeld(QueueRecord queue, long ageMillis) {
+    /**
+     * For a message that a consumer holds; empty if the user has stated the wait, and no moved key waits for the queue. Stating the
+     * wait does not help a batch that needs the messages of moved keys, because those wait for that batch.
+     */
+    static String ofHeld(VirtualHost vhost, QueueRecord queue, long ageMillis) {
+        return vhost.ringWaits().awaitedOf(queue.id()).stream()
+                .findFirst()
+                .map(wait -> VerdictDocument.sentences(
+                        ofUnfilledBatch(wait.exchange(), queue), ofHeld("a long job", queue, ageMillis)))
+                .orElseGet(() -> ofHeld("a batch, a long job or a countdown", queue, ageMillis));
+    }
+
+    private static String ofUnfilledBatch(String ring, QueueRecord queue) {
+        return "The keys that have left this queue wait for its consumer. If that consumer waits for a full batch, the batch may"
+                + " never fill. Make it acknowledge what it has, or end the wait and give up the order of those keys ("
+                + new NextCommand("ring release", queue.vhost(), ring) + ").";
+    }
+
+    private static String ofHeld(String reasons, QueueRecord queue, long ageMillis) {
         return isStated(queue)
                 ? ""
-                : "A healthy consumer may hold a message this long, for a batch, a long job or a countdown. If yours does, only "
+                : "A healthy consumer may hold a message this long, for " + reasons + ". If yours does, only "
                         + statement(
                                 queue.vhost(),
                                 queue.name(),

@@ -234,7 +234,7 @@ class QueueProblemsTest {
         }
         String role = is("ring-wait")
                 ? "-waiting"
-                : Stream.of("retiring", "lettering", "unstated", "single")
+                : Stream.of("retiring", "lettering", "unstated", "single", "old")
                         .filter(this::is)
                         .map(fact -> "-" + fact)
                         .findFirst()
@@ -318,6 +318,24 @@ class QueueProblemsTest {
         assertThat((String) row.get("advice")).startsWith("A healthy consumer may hold");
         assertThat(row).containsKey("skip").containsEntry("may_be_healthy", true);
         assertThat(documents("hang lettering again=k").get(0)).containsEntry("may_be_healthy", false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"hang, classic-ordered", "verdict=STUCK_KEYS overdue, elastic-ordered"})
+    void aBatchForWhichMovedKeysWaitIsNotCalledNormal(String hang, String ring) {
+        assertThat((String) documents(hang + " old").get(0).get("advice"))
+                .contains("the batch may never fill", "(jumpmq ring release " + ring + ")", "for a long job. If");
+        assertThat((String) documents(hang + " unstated").get(0).get("advice"))
+                .contains("for a batch")
+                .doesNotContain("ring release");
+    }
+
+    @Test
+    void keysAreNotToBeMovedFromAQueueWithAFailingMessage() {
+        assertThat(documents("late=ORDER consumer").toString()).contains("lower this queue's weight");
+        assertThat(documents("late=ORDER consumer stuck").toString())
+                .contains("kind=behind", "Do not move its keys")
+                .doesNotContain("weight");
     }
 
     @Test
