@@ -91,6 +91,24 @@ class EndOfWaitTest extends PartlyMovedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    void nothingExpiresIfTheWorkerRestartsWhileItsBufferHasTheBacklog(Map<String, Object> kind) throws IOException {
+        startWait(with(kind, TTL));
+        RingClient first = consume("b", 1);
+        publish("a", "b", "waits");
+        run(10_000);
+        ack(ofA, "long job");
+        publish("b", "b", "behind it");
+        run(3_000);
+
+        first.close();
+        run(100);
+
+        RingClient second = consume("b", 1);
+        List.of("waits", "behind it").forEach(body -> ack(second, body));
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
     void aQueueThatNoClientHasUsedDuringTheWaitGetsNoExtension(Map<String, Object> kind) throws IOException {
         startWait(with(kind, TTL));
         connect().get("b");

@@ -12,6 +12,7 @@ import io.jumpmq.broker.queue.dedup.Deduplication;
 import io.jumpmq.broker.queue.dedup.MessageId;
 import io.jumpmq.broker.queue.delivery.Deliveries;
 import io.jumpmq.broker.queue.delivery.Feed;
+import io.jumpmq.broker.queue.delivery.UnackedMessages;
 import io.jumpmq.broker.queue.forward.DeadLettering;
 import io.jumpmq.broker.queue.log.PublishTicket;
 import io.jumpmq.broker.queue.log.QueueEntry;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Gives published messages their positions, and passes each to a consumer or into the backlog, or refuses it. */
 final class Intake {
     private final Backlog ready;
+    private final UnackedMessages unacked;
     private final Gate gate;
     private final Feed feed;
     private final Deliveries deliveries;
@@ -37,6 +39,7 @@ final class Intake {
 
     Intake(QueueParts parts) {
         this.ready = parts.ready();
+        this.unacked = parts.unacked();
         this.gate = parts.gate();
         this.feed = parts.feed();
         this.deliveries = parts.deliveries();
@@ -72,6 +75,9 @@ final class Intake {
             return false;
         }
         counters.countPublish();
+        if (ready.count() == 0 && unacked.count() == 0) {
+            gate.ttlExtension().caughtUp(nowMillis);
+        }
         if (id != null) {
             window.prepare(message, nowMillis);
         }
@@ -92,7 +98,7 @@ final class Intake {
         } else if (id == null
                 && feed.limits().forbidWaiting()
                 && !gate.holds(entry)
-                && (ready.count() == 0 || gate.ttlExtension().applyTo(nowMillis) == nowMillis)
+                && gate.ttlExtension().applyTo(nowMillis) == nowMillis
                 && settings.deadLetterExchange() == null
                 && !output.isReplicated()) {
             // With a TTL of 0 and no consumer ready, the message expires at once, so it need not be stored.

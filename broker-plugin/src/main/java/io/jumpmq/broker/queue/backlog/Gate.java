@@ -255,9 +255,6 @@ public final class Gate {
      */
     public void arriving(QueueEntry entry, boolean isMoved, long nowMillis) {
         shrinkExemption();
-        if (ready.count() == 0) {
-            ttlExtension.caughtUp(nowMillis);
-        }
         boolean isHeld = holds(entry);
         if (isHeld) {
             ttlExtension.held(nowMillis);

@@ -68,8 +68,8 @@ public final class TtlExtension {
         heldSinceMillis = isStillClosed ? heldSinceMillis : NONE;
     }
 
-    /** Notes that the queue has no ready message. */
-    void caughtUp(long nowMillis) {
+    /** Notes that the queue has neither ready nor unsettled messages. A backlog in a consumer's buffer could still return. */
+    public void caughtUp(long nowMillis) {
         if (heldSinceMillis != NONE || endMillis != NONE) {
             heldSinceMillis = NONE;
             endMillis = NONE;
