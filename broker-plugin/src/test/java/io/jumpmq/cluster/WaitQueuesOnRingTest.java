@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A ring's queues delay their messages by a TTL, and then pass them to queue "out". Someone has once looked at a and b. */
+/** A ring's queues delay their messages by a TTL, and then pass them to queue "out". Someone has once looked at a. */
 class WaitQueuesOnRingTest extends PartlyMovedRing {
     private static final long TTL_MILLIS = 20_000;
     private static final Map<String, Object> DELAY =
@@ -21,12 +21,12 @@ class WaitQueuesOnRingTest extends PartlyMovedRing {
     private RingClient ofOut;
     private int published;
 
-    private void start(Map<String, Object> ofRing, Map<String, Object> kindOfB) throws IOException {
-        declare(ofRing, DELAY, with(kindOfB, DELAY));
+    private void start(Map<String, Object> ofRing, Map<String, Object> ofOld, Map<String, Object> ofB)
+            throws IOException {
+        declare(ofRing, with(ofOld, DELAY), with(ofB, DELAY));
         command(RingCatalogCommands.declareQueue(node, "out", NOTHING));
         ofOut = consume("out", 0);
         connect().get("a");
-        connect().get("b");
         publishFor(12);
     }
 
@@ -49,15 +49,8 @@ class WaitQueuesOnRingTest extends PartlyMovedRing {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("kinds")
-    void aRingChangeNeitherLengthensTheDelayNorLosesOrder(Map<String, Object> kind) throws IOException {
-        start(NOTHING, kind);
-
-        changeRing();
-        publishFor(25);
+    private void assertAllArriveOnTime() {
         collectFor(TTL_MILLIS + 1_000);
-
         assertThat(delays.values())
                 .hasSize(published)
                 .allMatch(delay -> delay >= TTL_MILLIS && delay < TTL_MILLIS + 500);
@@ -66,8 +59,35 @@ class WaitQueuesOnRingTest extends PartlyMovedRing {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    void aRingChangeNeitherLengthensTheDelayNorLosesOrder(Map<String, Object> kind) throws IOException {
+        start(NOTHING, kind, kind);
+        connect().get("b");
+        run(20);
+
+        changeRing();
+        publishFor(25);
+
+        assertAllArriveOnTime();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void norDoesARestartDuringTheWait(Map<String, Object> kind) throws IOException {
+        start(NOTHING, kind, kind);
+        changeRing();
+        publishFor(5);
+        run(1_000);
+
+        crash();
+        ofOut = consume("out", 0);
+
+        assertAllArriveOnTime();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
     void aMessageThatStaysInTheOldQueueDoesNotLengthenTheDelayEither(Map<String, Object> kind) throws IOException {
-        start(NOTHING, kind);
+        start(NOTHING, NOTHING, kind);
         connect().consume("a", 1);
         run(100);
 
@@ -82,7 +102,7 @@ class WaitQueuesOnRingTest extends PartlyMovedRing {
     @ParameterizedTest
     @MethodSource("kinds")
     void theTtlStartsAgainIfTheRingAsksForOrder(Map<String, Object> kind) throws IOException {
-        start(Map.of("x-ordered", true), kind);
+        start(Map.of("x-ordered", true), NOTHING, kind);
 
         changeRing();
         publishFor(1);

@@ -78,7 +78,10 @@ final class RingGate {
         if (vhost != null && barriers.lastEpoch() > 0) {
             moveGate(vhost);
         }
-        gate.restore(core.states().get(StateSlot.GATE), leader.loop().nowMillis());
+        byte[] stored = core.states().get(StateSlot.GATE);
+        boolean keepsTtl =
+                stored.length > 0 && vhost != null && core.clients().hasNeverHadConsumer() && mayKeepTtl(vhost);
+        gate.restore(stored, keepsTtl, leader.loop().nowMillis());
         core.clients().restore(leader.loop().nowMillis());
         leader.mailbox().run(this::followEpoch);
     }
@@ -195,13 +198,25 @@ final class RingGate {
         }
         long lastServed = core.clients().lastServedMillis(now);
         if (!ended.isEmpty()) {
-            gate.release(ended, core.oldestPosition(), lastServed, now);
+            boolean keepsTtl = gate.ttlExtension().hasDelayedNoClient(lastServed) && mayKeepTtl(vhost);
+            gate.release(ended, core.oldestPosition(), keepsTtl, now);
         }
         boolean isReleasing = unknownFrom > before || !ended.isEmpty();
         if (isReleasing) {
             gate.ttlExtension().released(lastServed, gate.isClosed(), now);
         }
         return isReleasing;
+    }
+
+    /**
+     * A TTL with a dead-letter exchange may serve as a delay, if no client consumes the queue. Only a ring that asks for order
+     * restarts it even then.
+     */
+    private boolean mayKeepTtl(VirtualHost vhost) {
+        return queue.settings().deadLetterExchange() != null
+                && !vhost.isOnRing(
+                        queue,
+                        ring -> ring.ordering() != null && ring.ordering().isRequested());
     }
 
     private void saveGate() {

@@ -20,12 +20,10 @@ import java.util.Objects;
  * Runs on a queue that waits, and ends a wait that has reached the queue's TTL or length limit, unless the application has asked
  * for order. The gate exempts the waiting messages from both. But a longer wait would leave a backlog that the consumers
  * cannot work off within the TTL, or that the user has not allowed.
- *
- * <p>If such a wait has delayed no client, its messages keep their TTL, which may serve as a delay.
  */
 final class RingWaitLimits {
     /**
-     * A wait that keeps the TTL may outlast it by this much. If the old queue has the same TTL, its last older message expires
+     * A wait that has delayed no client may outlast the TTL by this much. If the old queue has the same TTL, its last older message expires
      * just before the first waiting one, and the wait needs a moment to end in order.
      */
     private static final long SLACK_MILLIS = 1_000;
@@ -60,9 +58,7 @@ final class RingWaitLimits {
         boolean hasDelayedNoClient = gate.ttlExtension().hasDelayedNoClient(clients.lastServedMillis(now));
         long dueMillis = now - (hasDelayedNoClient ? SLACK_MILLIS : 0);
         for (Awaited wait : awaited.all().filter(one -> one.keys().hasHeld()).toList()) {
-            boolean mayEndEarly = mayEndEarly(vhost, wait.ringWait());
-            wait.keys().setMayEndEarly(mayEndEarly);
-            if (!mayEndEarly) {
+            if (!mayEndEarly(vhost, wait.ringWait())) {
                 staysFull = isOverLimit;
             } else if (isOverLimit || wait.keys().earliestExpiryMillis() <= dueMillis) {
                 end(vhost, wait.ringWait());

@@ -20,7 +20,7 @@ public final class ClientActivity {
     private boolean isUntouched;
     private long servedSinceMillis;
     private long polledUntilMillis;
-    private long leftAtMillis;
+    private long lookedAtMillis;
 
     // The result of finished() at the last sample, and since when the clients have owed another message.
     private long sampled;
@@ -49,6 +49,7 @@ public final class ClientActivity {
     void polled(long nowMillis) {
         beginService(nowMillis);
         polledUntilMillis = nowMillis + POLL_MILLIS;
+        lookedAtMillis = nowMillis;
     }
 
     private void beginService(long nowMillis) {
@@ -77,7 +78,7 @@ public final class ClientActivity {
 
     /** Call it after a get that has found nothing, and before a consumer leaves. */
     void stoppedLooking(long nowMillis) {
-        leftAtMillis = nowMillis;
+        lookedAtMillis = nowMillis;
         if (isAllHidden()) {
             noteHidden();
         }
@@ -101,7 +102,7 @@ public final class ClientActivity {
      */
     public void restore(long nowMillis) {
         if (!hasNeverHadConsumer() && assembly.parts().gate().hasReleased()) {
-            leftAtMillis = nowMillis;
+            lookedAtMillis = nowMillis;
             noteHidden();
         }
     }
@@ -139,9 +140,9 @@ public final class ClientActivity {
         return isServed ? Math.max(1, nowMillis - servedSinceMillis) : 0;
     }
 
-    /** When clients last consumed or polled the queue. It is in the past only if none does now. */
+    /** When clients last consumed or polled the queue. It is in the past only if it has no consumer now. */
     public long lastServedMillis(long nowMillis) {
-        return servedMillis(nowMillis) > 0 ? nowMillis : Math.max(leftAtMillis, polledUntilMillis);
+        return assembly.parts().consumers().count() > 0 ? nowMillis : lookedAtMillis;
     }
 
     /** How many messages clients have finished. Those that expire or are dropped do not count. */

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  * <li>A held message does not expire. Its TTL starts when the gate releases it, and a {@link TtlExtension} gives the
- *     consumers time to catch up. Neither happens after a wait that has delayed no client, unless order was asked for.
+ *     consumers time to catch up.
  * <li>Held messages do not count towards a length limit. After their release, the backlog may exceed the limit by that
  *     amount until consumers have worked it off. When held messages alone exceed a limit, the gate {@linkplain #isFull
  *     is full}.
@@ -147,14 +147,12 @@ public final class Gate {
     /**
      * Returns the messages of waits that have ended to their places. Other waits may set them aside again.
      *
-     * @param lastServedMillis when clients last consumed the queue
+     * @param keepsTtl whether the messages keep their expiry times, as if they had not waited
      */
-    public void release(List<KeyWait> ended, long oldestPosition, long lastServedMillis, long nowMillis) {
-        boolean hasDelayedNoClient = ttlExtension.hasDelayedNoClient(lastServedMillis);
+    public void release(List<KeyWait> ended, long oldestPosition, boolean keepsTtl, long nowMillis) {
         boolean hasHeld = false;
         for (KeyWait wait : ended) {
             ready.release(wait, nowMillis);
-            boolean keepsTtl = hasDelayedNoClient && wait.mayEndEarly();
             if (!keepsTtl && (wait.hasHeld() || wait.barrier() < inheritedEnd)) {
                 hasHeld |= add(new Release(wait.barrier(), storage.nextPosition(), nowMillis, wait.hasMoved()));
             }
@@ -349,16 +347,19 @@ public final class Gate {
      * messages were exempt from the length limits, so if any may have been, the whole backlog is.
      *
      * @param encoded empty if no leader has stored its gate
+     * @param keepsTtl whether the messages that were held keep their expiry times instead
      */
-    public void restore(byte[] encoded, long nowMillis) {
+    public void restore(byte[] encoded, boolean keepsTtl, long nowMillis) {
         ByteBuffer in = ByteBuffer.wrap(encoded);
         long heldFrom = in.hasRemaining() ? in.getLong() : Backlog.NO_GATE;
         while (in.hasRemaining()) {
             releases.add(new Release(in.getLong(), in.getLong(), in.getLong()));
         }
-        ttlExtension.restore(isClosed(), nowMillis);
+        ttlExtension.restore(isClosed(), keepsTtl, nowMillis);
         inheritedEnd = storage.nextPosition();
-        add(new Release(heldFrom, inheritedEnd, nowMillis));
+        if (!keepsTtl) {
+            add(new Release(heldFrom, inheritedEnd, nowMillis));
+        }
         ready.forEachHeld(this::restartTtl);
         isExemptionStored = storage.states().get(StateSlot.LIMIT_EXEMPTION).length > 0;
         if (isClosed() || hasReleased() || isExemptionStored) {

@@ -21,7 +21,6 @@ public final class KeyWait {
     private final long barrier;
     private final Predicate<Message> hasMoved;
     private boolean hasHeld;
-    private boolean mayEndEarly;
     private long earliestExpiryMillis = QueueEntry.NEVER;
 
     /**
@@ -46,15 +45,6 @@ public final class KeyWait {
     void held(QueueEntry entry) {
         hasHeld = true;
         earliestExpiryMillis = Math.min(earliestExpiryMillis, entry.expiresAtMillis());
-    }
-
-    /** Sets whether it ends at the queue's TTL or length limit, because no application has asked for order. */
-    public void setMayEndEarly(boolean may) {
-        mayEndEarly = may;
-    }
-
-    boolean mayEndEarly() {
-        return mayEndEarly;
     }
 
     /** Whether it has held back any message. */

@@ -95,14 +95,14 @@ public final class TtlExtension {
     }
 
     /** Restores what an earlier leader has stored. Its wait may have ended since. */
-    void restore(boolean isClosed, long nowMillis) {
+    void restore(boolean isClosed, boolean keepsTtl, long nowMillis) {
         ByteBuffer stored = ByteBuffer.wrap(states.get(StateSlot.TTL_EXTENSION));
         if (stored.hasRemaining()) {
             heldSinceMillis = stored.getLong();
             endMillis = stored.getLong();
         }
         if (!isClosed) {
-            released(nowMillis, false, nowMillis);
+            released(keepsTtl ? Long.MIN_VALUE : nowMillis, false, nowMillis);
         }
     }
 }
