@@ -164,6 +164,40 @@ class FailingMemberTest {
         assertThatNoMessageIsLeftOrLost(failing());
     }
 
+    /** It cannot disprove that latency while it gets no messages. */
+    @ParameterizedTest
+    @EnumSource(names = {"AUTO", "LOAD"})
+    void aMemberThatHasHealedIsTestedEvenIfItsLatencyWasHigh(Balance balance) {
+        start(balance);
+        List<String> all = keys;
+        keys = keysOf("a", 1_000);
+        successMillis = 200;
+        run(10, failing());
+        keys = all;
+        successMillis = 0;
+        run(15, failing("a"));
+        assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
+
+        run(40, failing());
+        assertThat(verdict().kind()).isEqualTo(Kind.KEEPS_UP);
+        assertThatNoMessageIsLeftOrLost(failing());
+    }
+
+    /** No balance would move that key, because its new owner would be just as busy. */
+    @ParameterizedTest
+    @EnumSource(names = {"AUTO", "LOAD"})
+    void aMemberThatHasHealedIsTestedEvenWithTheOnlyKey(Balance balance) {
+        start(balance);
+        List<String> only = keysOf("a", 1);
+        run(10, failing("a"));
+        keys = only;
+        run(300, failing("a"));
+        assertThat(verdict().kind()).isEqualTo(Kind.FAILING_MEMBER);
+
+        run(40, failing());
+        assertThat(verdict().kind()).isNotEqualTo(Kind.FAILING_MEMBER);
+    }
+
     @Test
     void aFailingMemberLosesEvenItsOnlyKey() {
         start(Balance.AUTO);

@@ -284,6 +284,9 @@ public final class LagControl {
                 moves.putAll(LagBalancer.moves(
                         round, members.roster().assignment(), members.roster().hasTenants(), arrivals, nowMillis));
             }
+            if (delivers) {
+                moves.putAll(meter.failures().tests(round, nowMillis));
+            }
             moves.putAll(overtakenMoves);
             moves.putAll(meter.failures().moves(round, nowMillis));
             members.roster().move(moves);

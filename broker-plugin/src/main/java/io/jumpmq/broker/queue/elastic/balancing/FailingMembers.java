@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <li>Such a member is a <i>suspect</i>, because its messages may be bad. It gives away only the buckets in which it
  *     has failed, so that other members retry those messages.
  * <li>If one of those retries succeeds, and the member still fails afterwards or has no bucket left, it is <i>failing</i>, and gives away all its buckets.
- * <li>Once it has failed nothing for a while, the balance returns a few buckets to it. An acknowledgement clears it,
- *     and a failure takes them away again.
+ * <li>Once it has failed nothing for a while, it gets a few of its buckets back in each round, as a test. An
+ *     acknowledgement clears it, and a failure takes them away again.
  * </ol>
  *
  * <p>In and after an outage, a member is a suspect only if another succeeds during its failures. Reasons: {@code docs/decisions/0019-balancing.md}.
@@ -147,8 +147,33 @@ public final class FailingMembers {
 
     /** The suspects that have failed too recently to get buckets. */
     public Stream<ElasticMember> resting(long toleranceMillis, long nowMillis) {
-        return suspects.stream()
-                .filter(member -> !member.hasKeptUpSince(nowMillis - LagMeter.PROBATION * toleranceMillis));
+        return suspects.stream().filter(suspect -> !hasRested(suspect, toleranceMillis, nowMillis));
+    }
+
+    private static boolean hasRested(ElasticMember suspect, long toleranceMillis, long nowMillis) {
+        return suspect.hasKeptUpSince(nowMillis - LagMeter.PROBATION * toleranceMillis);
+    }
+
+    /**
+     * Returns the moves that test the suspects which have rested: the new owners' ids, by bucket. Speed and load do not
+     * matter here, because only a message can clear a suspect, or correct what is known of its speed.
+     */
+    public Map<Integer, String> tests(LagMeter.Round round, long nowMillis) {
+        Assignment assignment = members.roster().assignment();
+        Map<Integer, String> moves = new HashMap<>();
+        for (ElasticMember suspect : suspects) {
+            if (hasRested(suspect, round.toleranceMillis(), nowMillis)
+                    && suspect.profile().awaitedMillis() == 0) {
+                round.members().stream()
+                        .filter(owner -> owner.member() != suspect)
+                        .flatMap(owner -> owner.buckets().stream())
+                        .filter(bucket -> suspect.id().equals(assignment.homeOf(bucket.number()))
+                                && bucket.readyCount() == bucket.count())
+                        .limit(LagBalancer.mostReclaimed(assignment, round))
+                        .forEach(bucket -> moves.put(bucket.number(), suspect.id()));
+            }
+        }
+        return moves;
     }
 
     /** Returns the new owners' ids, by bucket, for the round that has just ended. */

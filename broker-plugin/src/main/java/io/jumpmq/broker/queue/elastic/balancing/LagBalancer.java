@@ -297,8 +297,14 @@ public final class LagBalancer {
         return best;
     }
 
+    /** How many of its original buckets a member may take back in one round. */
+    static int mostReclaimed(Assignment assignment, LagMeter.Round round) {
+        return Math.max(
+                1, assignment.bucketCount() / Math.max(1, round.members().size()) / BUDGET_ONE_IN);
+    }
+
     private void reclaim() {
-        int most = Math.max(1, assignment.bucketCount() / Math.max(1, plans.size()) / BUDGET_ONE_IN);
+        int most = mostReclaimed(assignment, round);
         for (Plan owner : plans.values()) {
             for (Bucket bucket : owner.lag.buckets()) {
                 Plan home = plans.get(assignment.homeOf(bucket.number()));
@@ -319,11 +325,12 @@ public final class LagBalancer {
     /**
      * Whether a bucket may return to its original member ({@code home}). If that member has had no messages recently,
      * its speed is unknown. It is then assumed to be no slower than the current owner, and gets a few buckets as a
-     * test. It stops before it is about as busy as that owner.
+     * test. It stops before it is about as busy as that owner. {@link FailingMembers#tests} returns a suspect's buckets.
      */
     private boolean mayReclaim(Plan home, Plan owner, double load) {
         ConsumerProfile own = home.lag.member().profile();
         return home.hasKeptUp(LagMeter.PROBATION)
+                && !home.lag.member().failures().isSuspect()
                 && own.awaitedMillis() == 0
                 && !isSlower(own, owner.lag.member().profile())
                 && CLEARLY * (home.load + load) / home.weight < owner.load / owner.weight;
