@@ -90,6 +90,7 @@ public final class LagMeter {
     private final ElasticMembers members;
     private final ArrivalTimes arrivals;
     private final Interruptions interruptions;
+    private final Silence silence = new Silence();
 
     private long startMillis = Long.MIN_VALUE;
     private long toleranceMillis = ROUND_MILLIS;
@@ -208,11 +209,15 @@ public final class LagMeter {
                     .endRound(millis, decay, waited >= millis && isAwaited, isAwaited, phase == Phase.PAUSE);
         }
         updateTolerance(all, millis);
+        updateSilence(all, unacked, phase, millis);
         completedMillis = hasCompleted ? nowMillis : completedMillis;
         hasCompleted = false;
         all.forEach(lag -> judge(lag, nowMillis));
         failures.endRound(all, phase, millis, toleranceMillis, nowMillis);
         long oldest = all.stream().mapToLong(MemberLag::oldestPosition).reduce(unowned.oldestPosition(), Math::min);
+        if (areAllSilent()) { // Stuck keys then wait for the members too.
+            oldest = unacked.entries().mapToLong(QueueEntry::position).reduce(buckets.firstPosition(), Math::min);
+        }
         boolean isAllDelivered = !buckets.table().hasLag() && arrivals.quietMillis(nowMillis) > toleranceMillis;
         return new Round(
                 all,
@@ -223,6 +228,28 @@ public final class LagMeter {
                 arrivals.age(oldest, nowMillis),
                 isAllDelivered,
                 isBlocked(unacked, nowMillis));
+    }
+
+    private void updateSilence(List<MemberLag> all, UnackedMessages unacked, Phase phase, long millis) {
+        boolean isIdle = unacked.count() == 0 && !buckets.table().hasLag();
+        if (hasCompleted || isIdle || !unacked.extendedConsumers().isEmpty()) {
+            silence.end();
+        } else {
+            silence.endRound(
+                    millis,
+                    phase == Phase.NONE && !all.isEmpty() && all.stream().allMatch(this::owesAcknowledgement));
+        }
+    }
+
+    /** Whether a member holds more than a few tasks with a countdown could explain. Redeliveries count too. */
+    private boolean owesAcknowledgement(MemberLag lag) {
+        return lag.isFull()
+                || lag.buffered() > MAX_WAITING_DELIVERIES
+                || (lag.isAwaited() && lag.millis() > toleranceMillis);
+    }
+
+    private boolean areAllSilent() {
+        return silence.millis() >= Math.max(KeyOperations.OVERDUE_MILLIS, STALL * toleranceMillis);
     }
 
     private boolean isBlocked(UnackedMessages unacked, long nowMillis) {
@@ -351,7 +378,7 @@ public final class LagMeter {
     private void judge(MemberLag lag, long nowMillis) {
         ElasticMember member = lag.member();
         ConsumerProfile profile = member.profile();
-        boolean isSilent = capacity == 0 && profile.awaitedMillis() >= KeyOperations.OVERDUE_MILLIS;
+        boolean isSilent = areAllSilent() || (capacity == 0 && profile.awaitedMillis() >= KeyOperations.OVERDUE_MILLIS);
         lag.judge(profile.isKnown() ? profile.capacity() : capacity, isStalled(lag), isSilent, toleranceMillis);
         member.setHangs(lag.hangs());
         member.setSlow(1_000 / lag.capacity() > SLOW * 1_000 / capacity + AckPattern.CLOCK_MILLIS);

@@ -82,7 +82,10 @@ public final class MemberLag {
         isCatchingUp = ageMillis > uninterruptedMillis;
     }
 
-    /** @param silent whether its first acknowledgement is overdue, while the normal processing time is unknown */
+    /**
+     * @param silent whether its first acknowledgement is overdue while the normal processing time is unknown, or the
+     *     whole queue's {@link Silence} has lasted too long
+     */
     void judge(double work, boolean stalls, boolean silent, long tolerance) {
         isSilent = silent;
         capacity = work;
@@ -156,7 +159,7 @@ public final class MemberLag {
         return isStalled;
     }
 
-    /** Whether it is stalled or its first acknowledgement is overdue, and it has not asked for the time. */
+    /** Whether it is stalled or silent, and it has not asked for the time. */
     public boolean hangs() {
         return (isStalled || isSilent) && !isExtended;
     }
