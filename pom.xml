@@ -28,7 +28,7 @@
   <!-- Every version stands here and nowhere else. -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-10T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.proc>none</maven.compiler.proc>
     <!-- -Werror stops at the first class with a warning; -Dwarnings=-g shows them all. -->
