@@ -230,12 +230,22 @@ const scenarios = {
     }
     await window.visit('exchanges', '/', 'orders');
     form = await unfold(page, 'Add a binding');
+    // Each name is entered while the page still refreshes after the previous bind.
+    let typed = Promise.resolve();
+    let finishTyping = () => {};
+    await page.route(/bindings\/source/, route => typed.then(() => route.continue()));
     for (const [queue, weight] of [['red', 1], ['green', 2], ['blue', 3]]) {
       await form.getByLabel('Destination', {exact: true}).fill(queue);
       await form.getByLabel('Weight').fill(String(weight));
+      finishTyping();
+      await form.getByRole('button', {name: 'Bind', disabled: false}).waitFor();
+      assert.strictEqual(await form.getByLabel('Destination', {exact: true}).inputValue(), queue);
+      typed = new Promise(resolve => (finishTyping = resolve));
       await form.getByRole('button', {name: 'Bind'}).click();
       await page.getByText(`${queue} is bound, and has the weight`).waitFor();
     }
+    finishTyping();
+    await page.unrouteAll({behavior: 'wait'});
 
     await page.getByRole('link', {name: 'View ring'}).click();
     await page.locator('svg.ring').waitFor();

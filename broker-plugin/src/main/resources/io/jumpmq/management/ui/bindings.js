@@ -8,7 +8,6 @@ import { count } from "./format.js";
 import { choice, field, form, textInput } from "./forms.js";
 import { acceptsUnbind } from "./harm.js";
 import { ignoredNotes } from "./ignored.js";
-import { notice } from "./notices.js";
 import { pairs, table } from "./parts.js";
 import { exchangeHref, href } from "./routes.js";
 
@@ -58,7 +57,7 @@ async function placeOnRing(view, vhost, source, type, destination) {
     return { weight, told: `the weight ${count(weight)}${ring.pins.some(isMeant) ? ", which an operator has pinned" : ""}` };
 }
 
-/** Adds a binding, and reports what came of it. A second binding on a ring is refused, because it would not add one. */
+/** Adds a binding, and resolves to the text and the kind of its notice. A second binding on a ring is refused, because it would not add one. */
 async function bind(view, vhost, source, type, destination, body) {
     const path = ["bindings", vhost, "e", source, short(type), destination];
     const isRing = hasRing(await view.getCurrent(["exchanges", vhost, source]));
@@ -70,11 +69,9 @@ async function bind(view, vhost, source, type, destination, body) {
     await view.send("POST", path, { body });
     if (isRing) {
         const { weight, told } = await place();
-        notice(`${destination} is bound, and has ${told}.${weight === 0 ? " It gets no keys." : ""}`, weight === Number(body.routing_key) ? "done" : "problem");
-    } else {
-        notice((await view.get(path)).length > before.length ? `${destination} is bound to ${source}.` : "This binding exists already, so nothing has changed.");
+        return [`${destination} is bound, and has ${told}.${weight === 0 ? " It gets no keys." : ""}`, weight === Number(body.routing_key) ? "done" : "problem"];
     }
-    await view.refresh();
+    return [(await view.get(path)).length > before.length ? `${destination} is bound to ${source}.` : "This binding exists already, so nothing has changed.", "done"];
 }
 
 /** A form that binds something to an exchange. */
@@ -92,8 +89,10 @@ export function bindTo(view, vhost, exchange, { weights }) {
             args.element,
         ],
         submit: async () => {
-            await bind(view, vhost, exchange, type.value, destination.value, { routing_key: key.value, arguments: args.value() });
+            const result = await bind(view, vhost, exchange, type.value, destination.value, { routing_key: key.value, arguments: args.value() });
+            // A user who has read the notice may enter the next name while the page still refreshes.
             destination.value = "";
+            await view.finish(...result);
         },
     });
 }
@@ -110,6 +109,6 @@ export function bindFrom(view, vhost, queue) {
             field("Routing key", key, "For a consistent-hash exchange, this is the weight."),
             args.element,
         ],
-        submit: () => bind(view, vhost, source.value, "queue", queue, { routing_key: key.value, arguments: args.value() }),
+        submit: async () => view.finish(...(await bind(view, vhost, source.value, "queue", queue, { routing_key: key.value, arguments: args.value() }))),
     });
 }
