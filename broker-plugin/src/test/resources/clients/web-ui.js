@@ -685,8 +685,9 @@ const scenarios = {
     const {page} = window;
     await window.login();
     await page.getByRole('heading', {name: 'Overview'}).waitFor();
-    await api('PUT', ['queues', '/', 'charted'], {});
+    // A rate needs a sample from before the messages. The exchange comes first, so it has one if the queue has.
     await api('PUT', ['exchanges', '/', 'charted'], {type: 'fanout'});
+    await api('PUT', ['queues', '/', 'charted'], {});
     await api('POST', ['bindings', '/', 'e', 'charted', 'q', 'charted'], {});
     const samples = async () => {
       const answer = await fetch(`${base}api/queues/%2F/charted?lengths_age=60&lengths_incr=5`, {
@@ -716,7 +717,7 @@ const scenarios = {
     await page.getByLabel('Time range', {exact: true}).selectOption('last hour');
     await page.locator('.chart').first().waitFor();
     await window.visit('exchanges', '/', 'charted');
-    await page.locator('.chart').first().waitFor();
+    await page.getByRole('table', {name: 'Outgoing bindings'}).waitFor();
     assert.ok(await highest('Message rates') < 100, 'what was published before is not in it');
     await page.screenshot({path: path.join(shots, 'exchange-charts-1280.png'), fullPage: true});
     await window.close();
