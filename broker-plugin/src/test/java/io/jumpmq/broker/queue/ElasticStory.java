@@ -408,8 +408,8 @@ final class ElasticStory extends Story implements ConsumerEndpoint, QueueOutput 
         queue.pageOut(keepBytes);
         queue.deliveryMemory().setReleasesBodies(keepBytes <= 4_000);
         // If the oldest message is paged out, the queue must load it to see whether it has expired, so its timer may be
-        // due at once.
-        if (queue.nextDeadline() <= now) {
+        // due at once. That tick may set more keys aside than the queue keeps unpacked, and a second one packs them.
+        for (int ticks = 0; ticks < 2 && queue.nextDeadline() <= now; ticks++) {
             checkReceivers(snapshot().assignment());
             observeKeys();
             tick();
