@@ -107,8 +107,7 @@ final class RetryModel {
         boolean failed = how == Settlement.REQUEUE || (isNack && settings.type() == RetrySettings.Type.DISABLED);
         item.failures += failed ? 1 : 0;
         if (how != Settlement.RELEASE && !isBehind(item, waits)) {
-            // It takes over the wait of a later message of its key, which then ends with it.
-            waits.computeIfPresent(item.key, (key, later) -> new Wait(item.position, later.dueMillis));
+            waits.remove(item.key); // The earliest returned message alone decides how long its key waits.
         }
         if (how == Settlement.RELEASE || mustDie(item) || paused.contains(item.key) || isBehind(item, waits)) {
             return;

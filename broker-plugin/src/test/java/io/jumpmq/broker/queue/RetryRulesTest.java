@@ -155,6 +155,22 @@ class RetryRulesTest {
         assertThat(test.held()).containsExactly("a#1", "a#2", "a#3");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEarlierMessageWithoutADelayDoesNotInheritThatOfALaterOne(boolean isRedelivered) {
+        RetrySettings retry = new RetrySettings(RetrySettings.Type.RETURNED, 1_000, 9_000, 2, false);
+        deliver(elastic().elastic(buckets(0, null)).retry(retry), "a#1");
+        if (isRedelivered) {
+            test.settle(Settlement.RELEASE, "a#1");
+        }
+        test.publish("a#2");
+        test.settle(Settlement.RETURN, "a#2");
+
+        test.fail("a#1");
+
+        assertThat(test.held()).startsWith("a#1");
+    }
+
     @Test
     void aLaterMessageIsDelayedWhileTheKeysEarlierOneIsBeingRetried() {
         deliver(elastic().elastic(buckets(0, null)), "a#1", "a#2");
