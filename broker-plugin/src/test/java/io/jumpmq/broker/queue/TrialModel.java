@@ -200,7 +200,7 @@ final class TrialModel {
             return false;
         }
         boolean wasTried = history.isTried || (history.isSuspect() && isFetched(one));
-        boolean isPassed = history.isTried && history.worker == null && one.consumer() != null;
+        boolean isPassed = history.isTried && history.worker == null && !isFetched(one);
         history.isTried = false;
         history.returnedMillis = nowMillis;
         if (how == Settlement.RELEASE) {
